@@ -74,12 +74,16 @@ const endsFrontCall = /^(Hang up|Transfer now)/;
 const endsAnyCall = /^(End and|Connect with)/;
 
 /** Judges the calls that a step has ended. `before` has the calls of each person before the step. */
-export function endFaults({ who, label }: Step, before: Map<Person, SeenCall[]>): Fault[] {
+export function endFaults({ who, label, whom }: Step, before: Map<Person, SeenCall[]>): Fault[] {
   const actor = Array.from(before.keys()).find(({ name }) => name === who)!;
   const endedOf = (person: Person) =>
     before.get(person)!.filter(({ key, rings }) => !rings && !person.sight.calls.some((call) => call.key === key));
+  const target = Array.from(before.keys()).find(({ name }) => name === whom);
+  /** A transfer replaces the user's own ring at the same person. */
+  const isReplaced = (call: SeenCall) =>
+    label === "Transfer now" && call.state === "ringing" && call.invited.some((id) => id === target?.id);
   const mayEnd = (person: Person, call: SeenCall) => {
-    if (person === actor && endsFrontCall.test(label)) return call.isFront;
+    if (person === actor && endsFrontCall.test(label)) return call.isFront || isReplaced(call);
     if (person === actor) return endsAnyCall.test(label);
     const isTalking = call.state === "active" && call.seated.length > 0;
     if (!isTalking) return true; // a ring may be declined, or meet a busy user
