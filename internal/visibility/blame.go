@@ -43,6 +43,9 @@ func (b *blame) culprit() invitation.User {
 
 func (b *blame) noteAnswer() { b.failed = b.failed[:0] }
 
+// noteInstantAnswer takes back only one error, because a cache in the hook answers during an overload, too.
+func (b *blame) noteInstantAnswer() { b.failed = b.failed[:max(len(b.failed)-1, 0)] }
+
 // noteError notes a quick error, and reports whether the back end is overloaded.
 func (b *blame) noteError(user invitation.User) (overloaded bool) {
 	if !slices.Contains(b.failed, user) {

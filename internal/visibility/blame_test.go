@@ -85,6 +85,25 @@ func TestErrorsOfSingleUsersSlowNobodyDown(t *testing.T) {
 	})
 }
 
+// TestScatteredErrorsOfAFastBackEnd: each of 20 users has one contact about whom the question fails.
+func TestScatteredErrorsOfAFastBackEnd(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newChecker(t, func(_ context.Context, _ invitation.User, all []invitation.User) (invitation.Visibility, error) {
+			time.Sleep(instant / 2)
+			if all[0] == "contact0" {
+				return invitation.Visibility{}, errors.New("no such user")
+			}
+			return invitation.Visibility{Allowed: all}, nil
+		})
+		for _, user := range contacts(20) {
+			start := time.Now()
+			if check(t.Context(), c, user, contacts(100)); time.Since(start) > 100*instant/2 {
+				t.Errorf("the query of %s has paused, and has taken %v", user, time.Since(start))
+			}
+		}
+	})
+}
+
 // TestOneSlowUserSlowsNobodyDown: mallory makes a query each second, and only her questions are slow.
 func TestOneSlowUserSlowsNobodyDown(t *testing.T) {
 	for _, slow := range []time.Duration{600 * time.Millisecond, 1500 * time.Millisecond, 3 * time.Second} {

@@ -322,7 +322,12 @@ func (c *Checker) ask(a *asker, others []invitation.User, m *measurement) {
 
 // assignBlame notes whose question was slow or has failed.
 func (c *Checker) assignBlame(a *asker, m *measurement) {
-	if !m.failed && m.latency >= instant {
+	switch {
+	case m.failed:
+	case m.latency < instant:
+		a.errors = max(a.errors-1, 0)
+		c.blame.noteInstantAnswer()
+	default:
 		a.errors = 0
 		c.blame.noteAnswer()
 	}
