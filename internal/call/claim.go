@@ -197,9 +197,10 @@ func (l *leg) continues(c *Claim) bool {
 // adoptStart takes the start of the call from a claim, and the stays that are over. The other homes learn both from
 // this leg, and then repeat their claims.
 func (l *leg) adoptStart(s *Step, c *Claim) {
-	known := new(*c.Group)
+	claimed := withDetails(c.Group, c.Group.Members[0].Held)
+	known := new(*claimed)
 	known.Members = nil
-	for _, m := range c.Group.Members {
+	for _, m := range claimed.Members {
 		if m.User == l.user() || m.Status >= ticket.Left {
 			m.Covered = 0 // it names members by their positions in the claim
 			known.Members = append(known.Members, m)

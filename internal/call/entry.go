@@ -165,6 +165,14 @@ func (l *leg) enterByInvitation(s *Step) {
 	}
 }
 
+// useUpInvitation keeps a guest who has had a seat from entering by the same invitation again. It runs at each change
+// of the leg, because the invitation may reach a new home after the ticket.
+func (l *leg) useUpInvitation(s *Step) {
+	if l.group != nil && l.group.admitted && l.side == invitation.Callee {
+		s.Home.UseUp(l.id)
+	}
+}
+
 // firstGuest returns the callee who has answered this device's open call, as long as the leg waits for that callee's
 // home. The device already counts the callee as a member, so it gets no roster until then.
 func (l *leg) firstGuest(now Time) *peer {

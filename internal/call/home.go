@@ -312,6 +312,7 @@ func (h *Home) remove(s *Step, l *leg) {
 
 // count updates the home's counts after a leg's contribution to them has changed. `now` is the new contribution.
 func (h *Home) count(s *Step, l *leg, now Counts) {
+	l.useUpInvitation(s)
 	s.legChanged = true
 	h.counts.Callers += now.Callers - l.counted.Callers
 	h.counts.Callees += now.Callees - l.counted.Callees

@@ -21,23 +21,27 @@ func settleAdd(t *testing.T) (alice, carol *device) {
 	bob.resumeGroup("alice", 0, alice)
 	c.wait(10 * time.Second)
 
+	carol = c.online("carol", "phone", 2)
+	carol.leg.ID, carol.leg.Joinable = invitation.NewID("alice", "phone", "add"), true
+	carol.leg.Group = &invitation.LegGroup{ID: callID, Users: []invitation.User{"alice", "bob"}}
+	settleAtHome(carol, alice, bob)
+	return alice, carol
+}
+
+// settleAtHome tells carol's present home that she has accepted alice's invitation, and then that it is settled.
+func settleAtHome(carol, alice, bob *device) {
 	known := &ticket.Group{Charter: ticket.Charter{ID: callID, Caller: "alice", Callee: "bob"}}
 	for _, d := range []*device{alice, bob} {
 		seat := ticket.Member{User: d.User, Device: d.Name, LegID: d.leg.LegID, Status: ticket.Seated}
 		known.Members = append(known.Members, seat)
 	}
-	id := invitation.NewID("alice", "phone", "add")
+	id, n, c := carol.leg.ID, carol.node, carol.cluster
 	f := facts.Facts{Confirmed: "phone", Decision: facts.Decision{Answerer: "phone"}}
 	f.Caller = facts.Place{Number: facts.LoginNumber(1), Node: alice.node.View.Self}
 	f.Invite = &invitation.Terms{
 		ID: id, Caller: "alice", Device: "phone", Callee: "carol", Timers: session.Config{}.WithDefaults().Timers,
 		Adds: known.Addition("carol"),
 	}
-
-	carol = c.online("carol", "phone", 2)
-	carol.leg.ID, carol.leg.Joinable = id, true
-	carol.leg.Group = &invitation.LegGroup{ID: callID, Users: []invitation.User{"alice", "bob"}}
-	n := carol.node
 	done := &invitation.Word{ID: id, Side: invitation.Callee, Kind: invitation.WordDone, Remote: invitation.RemoteAccepted}
 	n.do(func() { n.FromDevice(carol.Device, carol.conn, &invitation.Up{Word: done}) })
 	for _, settled := range []bool{false, true} {
@@ -49,7 +53,6 @@ func settleAdd(t *testing.T) (alice, carol *device) {
 			})
 		})
 	}
-	return alice, carol
 }
 
 func TestAGuestReportsItsLegAfterTheInvitationIsSettled(t *testing.T) {
@@ -79,5 +82,37 @@ func TestAGuestReportsItsLegAfterTheInvitationIsSettled(t *testing.T) {
 				t.Errorf("alice shows carol as connected: %t, want %t", enters, test.enters)
 			}
 		})
+	}
+}
+
+func TestAGuestWhoHasMovedAndHungUpCannotUseTheInvitationAgain(t *testing.T) {
+	alice, carol := settleAdd(t)
+	c := carol.cluster
+	c.config.Restricted, c.mayInvite = true, false
+	carol.leg.KeepsTicket = true
+	carol.answer()
+	c.wait(time.Second)
+	for _, got := range carol.got {
+		if got.View != nil && got.View.Ticket != "" {
+			carol.leg.Ticket = got.View.Ticket
+		}
+	}
+	carol.leg.Talk = time.Second
+	carol.connect(3)
+	carol.report()
+	settleAtHome(carol, alice, c.devices[1])
+	c.wait(5 * time.Second)
+	if state := alice.state("carol"); state != invitation.MemberConnected {
+		t.Fatalf("after the move carol is %v", state)
+	}
+	carol.hangUp()
+	c.wait(20 * time.Second)
+
+	carol.leg.End, carol.leg.Ticket = nil, ""
+	carol.leg.Talk, carol.leg.LegID = 0, 99
+	carol.answer()
+	c.wait(3 * time.Second)
+	if state := alice.state("carol"); state == invitation.MemberConnected {
+		t.Error("carol is in the call again")
 	}
 }

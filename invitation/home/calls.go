@@ -75,7 +75,7 @@ func (h *Home) OpenCall(id invitation.ID, side invitation.Side, peer invitation.
 		return true
 	}
 	if kept := h.unopenedTerms(id); kept != nil && kept.Caller == peer {
-		h.dropUnopened(func(u unopenedCall) bool { return u.id == id })
+		h.UseUp(id)
 		return true
 	}
 	c := h.find(id)

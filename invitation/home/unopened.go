@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // A guest gets a seat in a group call from the terms of its invitation, when its device reports the leg. A device that
@@ -15,7 +14,7 @@ import (
 type unopenedCall struct {
 	id    invitation.ID
 	terms *invitation.Terms
-	place facts.Place // only the login that has accepted may use the terms
+	login loginNumber // only the login that has accepted may use the terms
 	until Time
 }
 
@@ -27,17 +26,26 @@ func (c *incoming) keepUnopened(now Time) {
 		return
 	}
 	l := h.writeLazy()
-	l.unopened = append(l.unopened, unopenedCall{c.id, c.facts.Invite, h.place, now.Add(h.config.Timers.Grace)})
+	l.unopened = append(l.unopened, unopenedCall{c.id, c.facts.Invite, h.epoch().login, now.Add(h.config.Timers.Grace)})
 }
 
 // unopenedTerms returns the terms that keepUnopened has kept for an invitation, or nil.
 func (h *Home) unopenedTerms(id invitation.ID) *invitation.Terms {
 	for _, u := range h.readLazy().unopened {
-		if u.id == id && u.place.Login() == h.place.Login() {
+		if u.id == id && h.isOwnLogin(u.login) {
 			return u.terms
 		}
 	}
 	return nil
+}
+
+// UseUp keeps an invitation to the device from giving a seat, because its leg has had one already, for example by a
+// ticket.
+func (h *Home) UseUp(id invitation.ID) {
+	h.dropUnopened(func(u unopenedCall) bool { return u.id == id })
+	if c := h.find(id); c != nil {
+		c.callOpened = true
+	}
 }
 
 // dropUnopened forgets the kept terms that a predicate selects.
