@@ -16,7 +16,7 @@ func sharedSecret(dir string) ([]byte, error) {
 	if err := os.WriteFile(draft, []byte(rand.Text()), 0o600); err != nil {
 		return nil, err
 	}
-	defer os.Remove(draft)
+	defer func() { _ = os.Remove(draft) }() // a draft that stays has no effect
 	// A link fails if the file exists, and no process sees a part of the secret.
 	if err := os.Link(draft, path); err != nil && !errors.Is(err, fs.ErrExist) {
 		return nil, err

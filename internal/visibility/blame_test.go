@@ -25,7 +25,9 @@ func testShedding(t *testing.T, users int) {
 	synctest.Test(t, func(t *testing.T) {
 		const workers = 4
 		var busy, answered atomic.Int32
-		c := newChecker(t, func(ctx context.Context, _ invitation.User, all []invitation.User) (invitation.Visibility, error) {
+		c := newChecker(t, func(
+			ctx context.Context, _ invitation.User, all []invitation.User,
+		) (invitation.Visibility, error) {
 			if busy.Add(1) > workers {
 				busy.Add(-1)
 				time.Sleep(time.Millisecond)
@@ -65,7 +67,9 @@ func testShedding(t *testing.T, users int) {
 // TestErrorsOfSingleUsersSlowNobodyDown: all questions of two users fail, and so do those about one contact.
 func TestErrorsOfSingleUsersSlowNobodyDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newChecker(t, func(ctx context.Context, u invitation.User, all []invitation.User) (invitation.Visibility, error) {
+		c := newChecker(t, func(
+			ctx context.Context, u invitation.User, all []invitation.User,
+		) (invitation.Visibility, error) {
 			if u == "mallory" || u == "mike" || all[0] == "contact0" {
 				time.Sleep(3 * time.Millisecond)
 				return invitation.Visibility{}, errors.New("no such user")
