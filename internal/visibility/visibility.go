@@ -43,9 +43,10 @@ type Config struct {
 type Checker struct {
 	config  Config
 	answers cache.Cache[pair, bool]
-	failing cache.Cache[invitation.User, bool] // the users who have had a streak of errors
-	open    context.Context                    //nolint:containedctx // the parent of all questions, which outlive their queries
+	open    context.Context //nolint:containedctx // the parent of all questions, which outlive their queries
 	close   context.CancelFunc
+
+	failing cache.Cache[invitation.User, bool] // the users who have had a streak of errors
 
 	mu      sync.Mutex
 	window  window
