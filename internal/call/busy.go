@@ -69,7 +69,8 @@ func (h *Home) mayCallBack(s *Step) invitation.User {
 // isAddedAgain reports whether another member waits for a ring of this leg's own user.
 func (l *leg) isAddedAgain(now Time) bool {
 	return l.anyPeer(func(p *peer) bool {
-		return p.seatKept() && (now < p.known().addedAgainUntil || l.isAwaitedBy(now, p))
+		waits := now < p.known().addedAgainUntil || l.isAwaitedBy(now, p)
+		return p.seatKept() && waits
 	})
 }
 

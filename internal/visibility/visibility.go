@@ -67,7 +67,7 @@ type asker struct {
 	queries []*query
 	asked   map[invitation.User]bool // the other users in the running questions
 	running int
-	errors  int           // quick ones in a row
+	errors  int           // quick errors in a row
 	turn    *list.Element // the place in Checker.turns; nil: the asker has nothing to ask
 }
 
@@ -334,11 +334,13 @@ func (c *Checker) assignBlame(a *asker, m *measurement) {
 	}
 	if m.latency > c.window.target() {
 		c.blame.noteSlow(a.user)
-		return
+	} else if m.failed {
+		c.noteQuickError(a, m)
 	}
-	if !m.failed {
-		return
-	}
+}
+
+// noteQuickError slows down a user whose questions keep failing, or the whole node if those of several users do.
+func (c *Checker) noteQuickError(a *asker, m *measurement) {
 	if a.errors++; a.errors >= errorStreak {
 		c.failing.Put(a.user, true, errorHold)
 	}
