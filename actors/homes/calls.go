@@ -62,6 +62,7 @@ type (
 
 		change func(*call.Home, *call.Step) (found bool)
 	}
+	renewTickets struct{}
 )
 
 // calls are the calls of a home's device.
@@ -269,7 +270,7 @@ func aboutCalls(msg any) bool {
 	switch m := msg.(type) {
 	case *deviceInput:
 		return m.up.Talk != nil
-	case *call.Envelope, checked, silent, changeCall, inspect[[]call.Summary]:
+	case *call.Envelope, checked, silent, changeCall, renewTickets, inspect[[]call.Summary]:
 		return true
 	}
 	return false
@@ -297,6 +298,8 @@ func (a *sessionActor) receiveCall(s *call.Step, msg any) {
 		a.calls.Checked(s, m.check, m.verdict)
 	case silent:
 		a.calls.Silent(s)
+	case renewTickets:
+		a.calls.RenewTickets(s)
 	case changeCall:
 		m.reply <- new(m.change(&a.calls.Home, s))
 	case inspect[[]call.Summary]:

@@ -136,6 +136,9 @@ func (a *sessionActor) handle(c *engine.Context, msg any) {
 			msg.reply <- moves
 		}
 	case drain:
+		if a.calls != nil {
+			a.step(now, nil, renewTickets{}, false) // first, because the device reads nothing after the end of its connection
+		}
 		input = m.Drain
 	case *connect:
 		if a.host.stale(msg) {

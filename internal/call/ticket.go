@@ -62,6 +62,19 @@ func (l *leg) renewTicketAt(s *Step) Time {
 	return 0
 }
 
+// RenewTickets gives the device a new ticket for each of its calls. If the node stops and another device of a call does
+// not return, only this ticket says for how long that device was in the call.
+func (h *Home) RenewTickets(s *Step) {
+	h.follow(s)
+	for _, l := range slices.Clone(h.legs) { // a copy, because update removes legs
+		if l.earnsTicket(s) {
+			l.link.viewDue = true
+			h.update(s, l)
+		}
+	}
+	h.finish(s)
+}
+
 func (l *leg) holder() ticket.Holder {
 	d := l.home.session.Device
 	return ticket.Holder{ID: l.id, User: d.User, Device: d.Name, Side: l.side, LegID: l.own.LegID}
