@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
@@ -34,10 +35,14 @@ type call struct {
 	answeredAt time.Time
 	members    []*member // the caller is first
 
+	hasChattered atomic.Bool
+
 	// The world's mutex guards these fields. They describe the first parting; the times are zero before it.
 	how parting
 	// The talk has ended between these two times. They differ if a device had no connection at the parting.
 	lastSignAt, partedAt time.Time
+	// claimedUntil is when another user has left, whose app had neither seen the end nor lost any media; zero: none has.
+	claimedUntil time.Time
 }
 
 // member is a device with its side of a call.
@@ -120,6 +125,10 @@ func (c *call) noteParting(d *device, how parting) {
 			c.how, c.lastSignAt, c.partedAt = how, now, now
 		}
 		for _, m := range c.members {
+			unaware := !c.media && m.endedAt.IsZero()
+			if !first && m.device == d && unaware {
+				c.claimedUntil = now
+			}
 			m.parted = m.parted || m.device == d
 			if first && m.conn.since.IsZero() && m.lostAt.Before(c.lastSignAt) {
 				c.lastSignAt = m.lostAt

@@ -15,6 +15,7 @@ func (w *world) chatter(length time.Duration) {
 			continue
 		}
 		talking++
+		c.hasChattered.Store(true)
 		for _, m := range c.members {
 			w.after(time.Duration(talking)*time.Millisecond, func() {
 				for sleep(ctx, 40*time.Millisecond) {

@@ -113,7 +113,7 @@ func (p *probes) call(pair [2]*device) {
 		a.took, err)
 	var toldOffline bool
 	w.locked(func() { toldOffline = !caller.toldOffline.Before(began) })
-	known := callee.isOnlineSince(began.Add(-newsTime))
+	known := callee.isOnlineSince(began.Add(-newsTime)) && !callee.wasStranded()
 	seemedOffline := toldOffline || answer.Reason == invitation.CalleeOffline
 	if seemedOffline && known {
 		w.faultf(neverOffline, "the call of %s from %s was told that %v is offline, and ended as %v %v", caller.User(),
@@ -126,8 +126,9 @@ func (p *probes) call(pair [2]*device) {
 		w.faultf(idleAccepts, "node %s has refused a call, at a round trip of %v", caller.node(), w.distance())
 	}
 	late := !a.answered || a.took > slowestCall
-	// A node cannot reject a call for the queues that the devices of a lost node are about to cause.
-	overtaken := hadShortQueues && w.LongestWait() > slowestCall && w.hadSince(began, loss)
+	// A node cannot reject a call for the queues that the devices of a lost node are about to cause. The call passes
+	// several of them.
+	overtaken := hadShortQueues && w.LongestWait() > promptCall && w.hadSince(began, loss)
 	judged := known && p.timed && !overtaken && !w.hadSince(began, overload, blockage)
 	if !a.refused && late && judged {
 		w.faultf(boundedWait, "the call of %v to %v has ended as %v %v after %v, with the error %v", caller, callee,
@@ -191,12 +192,13 @@ func (p *probes) since(at time.Time) tally {
 	return p.count(func(a attempt) bool { return !a.began.Before(at) })
 }
 
-// bystander returns a random call of two that has no device on a draining node, or nil.
+// bystander returns a random call of two that has no device on a draining node, or nil. It leaves out the calls with
+// chatter, whose readers would take the text of the probe.
 func (w *world) bystander(d *drain, random *rand.Rand) *call {
 	moves := func(m *member) bool { return m.node() == d.node || !m.isOnlineSince(d.from) }
 	for range min(len(w.calls), 20) {
 		c := w.calls[random.IntN(len(w.calls))]
-		if len(c.members) == 2 && c.isIntact() && !slices.ContainsFunc(c.members, moves) {
+		if len(c.members) == 2 && c.isIntact() && !c.hasChattered.Load() && !slices.ContainsFunc(c.members, moves) {
 			return c
 		}
 	}

@@ -63,8 +63,11 @@ func (w *world) checkRecords() {
 }
 
 func (w *world) checkRecord(c *call) {
-	var shortest, longest time.Duration
-	w.locked(func() { shortest, longest = c.lastSignAt.Sub(c.answeredAt), c.partedAt.Sub(c.answeredAt) })
+	var shortest, longest, claimed time.Duration
+	w.locked(func() {
+		shortest, longest = c.lastSignAt.Sub(c.answeredAt), c.partedAt.Sub(c.answeredAt)
+		claimed = max(longest, c.claimedUntil.Sub(c.answeredAt))
+	})
 	nodeWasLost := slices.ContainsFunc(c.members, (*member).hasLostANode)
 	data, ok := w.backEnd.record(c.members[0].side.ID())
 	if !ok || data.TalkMs == nil {
@@ -83,7 +86,7 @@ func (w *world) checkRecord(c *call) {
 	talk, unconfirmed := time.Duration(*data.TalkMs)*time.Millisecond, time.Duration(data.UnconfirmedMs)*time.Millisecond
 	tooShort := talk+unconfirmed < shortest-bound && !slices.ContainsFunc(c.members, (*member).wasStranded)
 	mayHaveLearnedLate := nodeWasLost || w.wasBehindSince(c.answeredAt) // the other device has then stayed for longer
-	needlessDoubt := unconfirmed > longest-shortest+bound && !mayHaveLearnedLate
+	needlessDoubt := unconfirmed > claimed-shortest+bound && !mayHaveLearnedLate
 	if talk > longest+bound || tooShort || needlessDoubt {
 		w.faultf(recordError, "a talk of %v to %v is billed with %v (estimated %t, unconfirmed %v), and a user has %s: %v",
 			shortest.Round(time.Second), longest.Round(time.Second), talk, data.Estimated, unconfirmed, c.how, c)
