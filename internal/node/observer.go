@@ -69,7 +69,9 @@ func (o observer) Departed(s homes.Stage) {
 	o.Invitations.Departed(s)
 	o.node.openCalls.Remove(s.View.Terms)
 	o.node.pushes.Departed(s.View.Terms.ID)
-	o.node.setLocation(&s, false)
+	if o.node.announcesLocations() {
+		o.node.users.Locations.Depart(s.View.Terms.ID, o.node.config.Session.Timers.Grace)
+	}
 	if stream := o.node.Events(); stream != nil {
 		stream.ForgetInvitation(s.View.Terms.ID)
 	}

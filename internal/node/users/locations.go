@@ -18,6 +18,9 @@ const (
 	locationInterval = time.Second / 4
 	// locationLife is longer than any invitation lives. Only the locations on a lost node stay for that long.
 	locationLife = time.Hour
+	// departedLife is the longest time for which the location of an invitation stays after it has left for another node.
+	// No other location is that close to its end, so the time that is left marks a location as departed.
+	departedLife = time.Minute
 	// removedKeep is how long the removal of a location is retried and remembered.
 	removedKeep = 5 * time.Second
 )
@@ -72,9 +75,15 @@ func NewLocations(self string, g *replication.Group) *Locations {
 }
 
 // Add announces that this node has an invitation.
-func (l *Locations) Add(id invitation.ID) {
+func (l *Locations) Add(id invitation.ID) { l.put(id, locationLife) }
+
+// Depart announces that an invitation has left this node with its caller. The caller's next node may need the whole
+// grace to rebuild the invitation, and no node has it meanwhile.
+func (l *Locations) Depart(id invitation.ID, grace time.Duration) { l.put(id, min(grace, departedLife)) }
+
+func (l *Locations) put(id invitation.ID, life time.Duration) {
 	key := location{id, l.self}.key()
-	l.table.Put(replica.Entry[string]{Key: key, Value: key, Expires: time.Now().Add(locationLife)})
+	l.table.Put(replica.Entry[string]{Key: key, Value: key, Expires: time.Now().Add(life)})
 }
 
 // Remove announces that this node no longer has an invitation.
@@ -82,8 +91,23 @@ func (l *Locations) Remove(id invitation.ID) {
 	l.table.Put(replica.Entry[string]{Key: location{id, l.self}.key(), Deleted: true, Keep: time.Now().Add(removedKeep)})
 }
 
-// of returns the other nodes that have announced an invitation. There are two while its caller moves.
+// of returns the other nodes that have an invitation. There are two while its caller moves.
 func (l *Locations) of(id invitation.ID) []string {
+	return slices.DeleteFunc(l.announced(id), func(node string) bool { return l.hasLeft(id, node) })
+}
+
+// hasDeparted reports whether an invitation has recently left any node with its caller.
+func (l *Locations) hasDeparted(id invitation.ID) bool {
+	return slices.ContainsFunc(append(l.announced(id), l.self), func(node string) bool { return l.hasLeft(id, node) })
+}
+
+func (l *Locations) hasLeft(id invitation.ID, node string) bool {
+	e, ok := l.table.Get(location{id, node}.key())
+	return ok && time.Until(e.Expires) <= departedLife
+}
+
+// announced returns the other nodes that have a location for an invitation.
+func (l *Locations) announced(id invitation.ID) []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.Clone(l.nodes[id])

@@ -132,8 +132,14 @@ func (u *Users) Search(ctx context.Context, id invitation.ID) (*peerwire.KnownIn
 	if !u.Homes.Complete() { // the invitation's node may not know yet that this node has taken the shard over
 		return nil, errRegistering
 	}
+	if u.Locations.hasDeparted(id) {
+		return nil, errMoving
+	}
 	return nil, nil //nolint:nilnil // there is none
 }
+
+var errMoving = apierror.Unavailable("the caller has connected to another node, which does not have the " +
+	"invitation yet: retry")
 
 // Lost implements apihandlers.Users. It queries the nodes of all callees at once, and only after the loss of a node.
 func (u *Users) Lost(
