@@ -36,8 +36,8 @@ func TestTheManualsSQLKeepsTextsAndTimes(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, row := range [][]any{
-				{"id", 1 << 50, "first", "content", "response", "text", 1, 2, 3},
-				{"id", 1<<50 + 1, "repeat", nil, nil, nil, nil, nil, nil},
+				{"id", int64(1 << 50), "first", "content", "response", "text", 1, 2, 3},
+				{"id", int64(1<<50 + 1), "repeat", nil, nil, nil, nil, nil, nil},
 				{"id", 5, "guess", "", "", "", 7, 8, 9},
 			} {
 				if _, err := db.ExecContext(t.Context(), string(blocks[1][1]), row...); err != nil {
