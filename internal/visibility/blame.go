@@ -2,6 +2,7 @@ package visibility
 
 import (
 	"slices"
+	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -23,7 +24,12 @@ type blame struct {
 	slowUser    invitation.User // of the latest slow answer
 	slowAnswers int             // how many of the latest slow answers belong to slowUser
 
-	failed []invitation.User // the users with quick errors since the latest answer
+	failed []failure // one for each user with quick errors since the latest answer
+}
+
+type failure struct {
+	user    invitation.User
+	instant bool // it has come as fast as an answer from a cache in the hook
 }
 
 func (b *blame) noteSlow(user invitation.User) {
@@ -43,13 +49,18 @@ func (b *blame) culprit() invitation.User {
 
 func (b *blame) noteAnswer() { b.failed = b.failed[:0] }
 
-// noteInstantAnswer takes back only one error, because a cache in the hook answers during an overload, too.
-func (b *blame) noteInstantAnswer() { b.failed = b.failed[:max(len(b.failed)-1, 0)] }
+// noteInstantAnswer takes back one error that has come just as fast. It says nothing about slower errors, because a
+// cache in the hook answers during an outage, too.
+func (b *blame) noteInstantAnswer() {
+	if i := slices.IndexFunc(b.failed, func(f failure) bool { return f.instant }); i >= 0 {
+		b.failed = slices.Delete(b.failed, i, i+1)
+	}
+}
 
 // noteError notes a quick error, and reports whether the back end is overloaded.
-func (b *blame) noteError(user invitation.User) (overloaded bool) {
-	if !slices.Contains(b.failed, user) {
-		b.failed = append(b.failed, user)
+func (b *blame) noteError(user invitation.User, latency time.Duration) (overloaded bool) {
+	if !slices.ContainsFunc(b.failed, func(f failure) bool { return f.user == user }) {
+		b.failed = append(b.failed, failure{user, latency < instant})
 	}
 	if len(b.failed) < failingUsers {
 		return false

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -105,6 +106,30 @@ func TestScatteredErrorsOfAFastBackEnd(t *testing.T) {
 				t.Errorf("the query of %s has paused, and has taken %v", user, time.Since(start))
 			}
 		}
+	})
+}
+
+// TestOutageBehindACache: a cache in the hook answers four of five questions, and the back end fails the others.
+func TestOutageBehindACache(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var asked, reached atomic.Int64
+		c := newChecker(t, func(_ context.Context, _ invitation.User, all []invitation.User) (invitation.Visibility, error) {
+			if asked.Add(1)%5 != 0 {
+				return invitation.Visibility{Allowed: all}, nil
+			}
+			reached.Add(1)
+			time.Sleep(5 * time.Millisecond)
+			return invitation.Visibility{}, errors.New("503")
+		})
+		var queries sync.WaitGroup
+		for _, user := range contacts(500) {
+			queries.Go(func() { check(t.Context(), c, user, contacts(20)) })
+			time.Sleep(20 * time.Millisecond)
+		}
+		if got := reached.Load(); got > 200 { // a tenth of what reaches it without pauses
+			t.Errorf("%d questions have reached the failing back end in 10 s", got)
+		}
+		queries.Wait()
 	})
 }
 
