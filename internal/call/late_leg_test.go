@@ -29,7 +29,10 @@ func settleAdd(t *testing.T) (alice, carol *device) {
 }
 
 // settleAtHome tells carol's present home that she has accepted alice's invitation, and then that it is settled.
-func settleAtHome(carol, alice, bob *device) {
+func settleAtHome(carol, alice, bob *device) { tellHome(carol, alice, bob, false, true) }
+
+// tellHome sends carol's present home a Sync about her accepted invitation for each value of Settled.
+func tellHome(carol, alice, bob *device, settled ...bool) {
 	known := &ticket.Group{Charter: ticket.Charter{ID: callID, Caller: "alice", Callee: "bob"}}
 	for _, d := range []*device{alice, bob} {
 		seat := ticket.Member{User: d.User, Device: d.Name, LegID: d.leg.LegID, Status: ticket.Seated}
@@ -44,7 +47,7 @@ func settleAtHome(carol, alice, bob *device) {
 	}
 	done := &invitation.Word{ID: id, Side: invitation.Callee, Kind: invitation.WordDone, Remote: invitation.RemoteAccepted}
 	n.do(func() { n.FromDevice(carol.Device, carol.conn, &invitation.Up{Word: done}) })
-	for _, settled := range []bool{false, true} {
+	for _, settled := range settled {
 		n.do(func() {
 			n.Receive(&facts.Message{
 				SentAt: c.now, From: facts.Address{Node: f.Caller.Node, Device: alice.Device},
@@ -86,6 +89,12 @@ func TestAGuestReportsItsLegAfterTheInvitationIsSettled(t *testing.T) {
 }
 
 func TestAGuestWhoHasMovedAndHungUpCannotUseTheInvitationAgain(t *testing.T) {
+	t.Run("settled", func(t *testing.T) { useInvitationAgain(t, false, true) })
+	t.Run("unsettled", func(t *testing.T) { useInvitationAgain(t, false, false) })
+}
+
+func useInvitationAgain(t *testing.T, settled ...bool) {
+	t.Helper()
 	alice, carol := settleAdd(t)
 	c := carol.cluster
 	c.config.Restricted, c.mayInvite = true, false
@@ -100,8 +109,8 @@ func TestAGuestWhoHasMovedAndHungUpCannotUseTheInvitationAgain(t *testing.T) {
 	carol.leg.Talk = time.Second
 	carol.connect(3)
 	carol.report()
-	settleAtHome(carol, alice, c.devices[1])
-	c.wait(5 * time.Second)
+	tellHome(carol, alice, c.devices[1], settled...)
+	c.wait(2 * time.Second)
 	if state := alice.state("carol"); state != invitation.MemberConnected {
 		t.Fatalf("after the move carol is %v", state)
 	}
