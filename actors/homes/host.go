@@ -41,6 +41,9 @@ type Options struct {
 	// DelaySent delays EventSent until the callee's side has answered, for a second at most. It is for a back end that
 	// wakes phones on that event, because the callee may turn out to be busy.
 	DelaySent bool
+	// Awaited is called when a caller has reported an invitation whose terms this node does not have yet. It must not
+	// block. It may be nil.
+	Awaited func(invitation.ID)
 	// MoveDone is called after [Host.Move] has sent a device to another node: when the device connects again, or when the
 	// time allowed for that has passed. returned reports whether it is connected to this node. It must not block. It may
 	// be nil.

@@ -66,6 +66,7 @@ func (a *invitationActor) Receive(c *engine.Context, msg any) {
 		input(s)
 		a.observe(now) // before the effects are carried out
 	})
+	a.reportAwaited(msg)
 	if m.Done() {
 		a.reportRemoval(now)
 		m.Revoke(a.host.leases)

@@ -3,7 +3,9 @@ package homes
 import (
 	"context"
 	"iter"
+	"slices"
 
+	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
@@ -69,6 +71,23 @@ func (h *Host) Move(ctx context.Context, d facts.Device, may func(conn uint64) b
 
 // Drain sends a device to another node, if it is connected here. It does not block.
 func (h *Host) Drain(d facts.Device) { _ = h.homes.TellAlways(d, drain{}) }
+
+// RenewTickets gives each connected device a new ticket for each of its calls, for a node that is about to close the
+// connections. [Host.Drain] does that by itself. It returns early if ctx is done. An actor must not call it.
+func (h *Host) RenewTickets(ctx context.Context) {
+	renew := func(c *call.Home, s *call.Step) bool {
+		c.RenewTickets(s)
+		return true
+	}
+	for _, d := range slices.Collect(h.Devices()) {
+		if h.Idle(d) {
+			continue
+		}
+		if _, err := h.changeCall(ctx, d, renew); err != nil {
+			return
+		}
+	}
+}
 
 // Moving returns the number of devices that were sent to another node, and have neither arrived nor become overdue.
 func (h *Host) Moving() int { return int(h.moving.Load()) }

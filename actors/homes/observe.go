@@ -165,6 +165,16 @@ func (a *invitationActor) answerDeadline(now invitation.Time) invitation.Time {
 	return at
 }
 
+// reportAwaited reports an invitation that an input has created without its terms.
+func (a *invitationActor) reportAwaited(msg any) {
+	if a.reported.known || a.machine.Done() || a.host.options.Awaited == nil {
+		return
+	}
+	if m, ok := msg.(*home.ToInvitation); ok && m.Create {
+		a.host.options.Awaited(m.ID)
+	}
+}
+
 // reportRemoval reports that the invitation was removed from this node.
 func (a *invitationActor) reportRemoval(now invitation.Time) {
 	o, s := a.host.options.Observer, a.machine.Summary()

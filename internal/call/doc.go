@@ -62,5 +62,5 @@
 //     returns.
 //  5. If the result of PrepareAdd [BeginsCall], ask [Claims.Find] in the caller's part of the directory. If there is a
 //     claim, use the result of [Claim.PrepareAdd] instead.
-//  6. Call RenewTickets before [home.Home.Drain], in a step of its own.
+//  6. Call RenewTickets before the node ends the device's connection for a stop, in a step of its own.
 package call

@@ -21,7 +21,7 @@ import (
 func (n *Node) newHomes() *homes.Host {
 	options := homes.Options{
 		Self: n.self(), Network: network{n}, Session: n.config.Session, System: n.system, WallClock: n.config.WallClock,
-		Observer: observer{n.metrics.invitations, n}, Expired: n.expired,
+		Observer: observer{n.metrics.invitations, n}, Expired: n.expired, Awaited: n.markMoving,
 		MoveDone: func(returned bool) { n.balancer.onMoved(returned) },
 		SendAway: func(conn uint64) { n.gateway.End(conn) },
 		Query: func(d facts.Device, conn uint64, a *invitation.Answer) {

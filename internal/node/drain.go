@@ -36,7 +36,15 @@ func (n *Node) Drain(ctx context.Context) error {
 	if n.stopping.get() != nil { // Shutdown moves the remaining devices, within its own deadline
 		return ErrStopping
 	}
+	n.renewTickets(ctx)
 	return n.gateway.EndAll(ctx)
+}
+
+// renewTickets is for the devices whose connections the gateway is about to close. It takes at most half of the time.
+func (n *Node) renewTickets(ctx context.Context) {
+	ctx, cancel := half(ctx)
+	defer cancel()
+	n.homes.RenewTickets(ctx)
 }
 
 // moveDevices sends the devices to other nodes, as long as one of them serves and canceled returns false. The gateway

@@ -285,8 +285,8 @@ func (n *Node) connect() {
 	n.users = &users.Users{
 		Self: c.Name, Homes: n.homes, Peers: n.peers, Remote: n.remote, Outcomes: store, WallClock: c.WallClock,
 		Grace: c.Session.Timers.Grace, Linger: c.Session.Timers.Linger, Replicas: n.replicas,
-		Locations: users.NewLocations(c.Name, n.replicas), Orders: n.orders, HasRooms: c.LiveKit != nil,
-		DoNotDisturb: n.doNotDisturb.Busy,
+		Locations: users.NewLocations(c.Name, c.Session.Timers.Grace, n.replicas), Orders: n.orders,
+		HasRooms: c.LiveKit != nil, DoNotDisturb: n.doNotDisturb.Busy,
 	}
 	n.users.Register()
 	n.rooms = livekit.Start(livekit.Config{
@@ -409,6 +409,7 @@ func (n *Node) Shutdown(ctx context.Context) error {
 		errs := []error{n.leaveShards(ctx)}
 		n.closeHandlers(ctx)
 		n.moveDevices(ctx, func() bool { return n.failed.get() != nil })
+		n.renewTickets(ctx)
 		errs = append(errs, n.gateway.Shutdown(ctx), n.listeners.shutdown(ctx))
 		n.closeDrafts(ctx)
 		n.events.Drain(ctx)

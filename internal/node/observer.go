@@ -49,6 +49,13 @@ func (n *Node) setLocation(s *homes.Stage, here bool) {
 	}
 }
 
+// markMoving announces that an invitation is on its way from or to this node.
+func (n *Node) markMoving(id invitation.ID) {
+	if n.announcesLocations() {
+		n.users.Locations.MarkMoving(id)
+	}
+}
+
 // Arrived implements homes.Observer.
 func (o observer) Arrived(s homes.Stage) {
 	o.Invitations.Arrived(s)
@@ -69,9 +76,7 @@ func (o observer) Departed(s homes.Stage) {
 	o.Invitations.Departed(s)
 	o.node.openCalls.Remove(s.View.Terms)
 	o.node.pushes.Departed(s.View.Terms.ID)
-	if o.node.announcesLocations() {
-		o.node.users.Locations.Depart(s.View.Terms.ID, o.node.config.Session.Timers.Grace)
-	}
+	o.node.markMoving(s.View.Terms.ID)
 	if stream := o.node.Events(); stream != nil {
 		stream.ForgetInvitation(s.View.Terms.ID)
 	}

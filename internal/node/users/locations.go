@@ -18,9 +18,6 @@ const (
 	locationInterval = time.Second / 4
 	// locationLife is longer than any invitation lives. Only the locations on a lost node stay for that long.
 	locationLife = time.Hour
-	// departedLife is the longest time for which the location of an invitation stays after it has left for another node.
-	// No other location is that close to its end, so the time that is left marks a location as departed.
-	departedLife = time.Minute
 	// removedKeep is how long the removal of a location is retried and remembered.
 	removedKeep = 5 * time.Second
 )
@@ -43,15 +40,16 @@ func locationOf(key string) (l location) {
 // nodes. Make it with [NewLocations].
 type Locations struct {
 	self  string
+	grace time.Duration
 	table *replica.Table[string] // each value is its key
 
 	mu    sync.Mutex // taken after the table's lock
 	nodes map[invitation.ID][]string
 }
 
-// NewLocations returns the locations on the node called self.
-func NewLocations(self string, g *replication.Group) *Locations {
-	l := &Locations{self: self, nodes: map[invitation.ID][]string{}}
+// NewLocations returns the locations on the node called self. grace is how long a node waits for a caller.
+func NewLocations(self string, grace time.Duration, g *replication.Group) *Locations {
+	l := &Locations{self: self, grace: grace, nodes: map[invitation.ID][]string{}}
 	l.table = replication.NewTable(g, replication.Spec[string]{
 		Name:   "locations",
 		Encode: func(key string) ([]byte, error) { return []byte(key), nil },
@@ -77,9 +75,10 @@ func NewLocations(self string, g *replication.Group) *Locations {
 // Add announces that this node has an invitation.
 func (l *Locations) Add(id invitation.ID) { l.put(id, locationLife) }
 
-// Depart announces that an invitation has left this node with its caller. The caller's next node may need the whole
-// grace to rebuild the invitation, and no node has it meanwhile.
-func (l *Locations) Depart(id invitation.ID, grace time.Duration) { l.put(id, min(grace, departedLife)) }
+// MarkMoving announces that an invitation has left this node with its caller, or that its caller has come without it.
+// The caller's new node may need the whole grace to rebuild the invitation, and no node has it meanwhile. The mark is
+// a location that lasts only for the grace, so that nodes of earlier releases can read it, too.
+func (l *Locations) MarkMoving(id invitation.ID) { l.put(id, l.grace) }
 
 func (l *Locations) put(id invitation.ID, life time.Duration) {
 	key := location{id, l.self}.key()
@@ -93,17 +92,17 @@ func (l *Locations) Remove(id invitation.ID) {
 
 // of returns the other nodes that have an invitation. There are two while its caller moves.
 func (l *Locations) of(id invitation.ID) []string {
-	return slices.DeleteFunc(l.announced(id), func(node string) bool { return l.hasLeft(id, node) })
+	return slices.DeleteFunc(l.announced(id), func(node string) bool { return l.isMark(id, node) })
 }
 
-// hasDeparted reports whether an invitation has recently left any node with its caller.
-func (l *Locations) hasDeparted(id invitation.ID) bool {
-	return slices.ContainsFunc(append(l.announced(id), l.self), func(node string) bool { return l.hasLeft(id, node) })
+// isMoving reports whether any node has marked an invitation as moving.
+func (l *Locations) isMoving(id invitation.ID) bool {
+	return slices.ContainsFunc(append(l.announced(id), l.self), func(node string) bool { return l.isMark(id, node) })
 }
 
-func (l *Locations) hasLeft(id invitation.ID, node string) bool {
+func (l *Locations) isMark(id invitation.ID, node string) bool {
 	e, ok := l.table.Get(location{id, node}.key())
-	return ok && time.Until(e.Expires) <= departedLife
+	return ok && time.Until(e.Expires) <= l.grace
 }
 
 // announced returns the other nodes that have a location for an invitation.

@@ -132,7 +132,7 @@ func (u *Users) Search(ctx context.Context, id invitation.ID) (*peerwire.KnownIn
 	if !u.Homes.Complete() { // the invitation's node may not know yet that this node has taken the shard over
 		return nil, errRegistering
 	}
-	if u.Locations.hasDeparted(id) {
+	if u.Locations.isMoving(id) {
 		return nil, errMoving
 	}
 	return nil, nil //nolint:nilnil // there is none

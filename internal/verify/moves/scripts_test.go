@@ -146,18 +146,25 @@ func TestTheStallOfALostNodeIsNotBilled(t *testing.T) {
 // No other node has seen these calls, so only the caller's ticket can say for how long the callee was there.
 func TestAStopKeepsTheTalkTimeOfADeviceThatDoesNotReturn(t *testing.T) {
 	t.Parallel()
-	inBubble(t, options{nodes: 3, records: true}, func(w *world) {
-		for range 12 { // the tickets have all ages when the node stops
-			c := w.hold(false, "c", "c")
-			c.members[0].returnsAfter(10 * time.Second)
-			c.members[1].returnsAfter(never)
-			time.Sleep(5 * time.Second)
-		}
-		time.Sleep(steadyAfter)
-		w.stop("c", shortStop)
-		w.settle()
-		w.checkRecords()
-	})
+	for name, nodes := range map[string]int{"a cluster": 3, "the last node": 1} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			inBubble(t, options{nodes: nodes, records: true}, func(w *world) {
+				for range 12 { // the tickets have all ages when the node stops
+					c := w.hold(false, "a", "a")
+					c.members[0].returnsAfter(10 * time.Second)
+					c.members[1].returnsAfter(never)
+					time.Sleep(5 * time.Second)
+				}
+				time.Sleep(steadyAfter)
+				w.stop("a", shortStop)
+				time.Sleep(time.Second)
+				w.join("a")
+				w.settle()
+				w.checkRecords()
+			})
+		})
+	}
 }
 
 // The users' first owners do not see the logouts, and become their owners again.
