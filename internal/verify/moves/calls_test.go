@@ -41,7 +41,7 @@ type call struct {
 	how parting
 	// The talk has ended between these two times. They differ if a device had no connection at the parting.
 	lastSignAt, partedAt time.Time
-	// claimedUntil is when another user has left, whose app had neither seen the end nor lost any media; zero: none has.
+	// claimedUntil is when a user without reports of media has left, too, during the grace; zero: none has.
 	claimedUntil time.Time
 }
 
@@ -125,7 +125,7 @@ func (c *call) noteParting(d *device, how parting) {
 			c.how, c.lastSignAt, c.partedAt = how, now, now
 		}
 		for _, m := range c.members {
-			unaware := !c.media && m.endedAt.IsZero()
+			unaware := !c.media && m.endedAt.IsZero() && now.Sub(c.partedAt) < lostWithin
 			if !first && m.device == d && unaware {
 				c.claimedUntil = now
 			}

@@ -29,6 +29,9 @@ const (
 	promptCall = 4500 * time.Millisecond // the longest published wait of a new call during a drain
 	// slowestCall is the longest wait of a new call that also waits for the removal of a dead node.
 	slowestCall = 2*promptCall + removedWithin
+	// callHops is the number of queues that a new call passes until its answer: at the callee's owner, at the callee's
+	// node, and one for each message of the handshake.
+	callHops = 5
 	// timelyCapacity is the lowest capacity at which the waits of the probes are checked. A slower node needs seconds for
 	// allowedBacklog alone.
 	timelyCapacity = 70
@@ -103,7 +106,7 @@ func (p *probes) call(pair [2]*device) {
 		return
 	}
 	idle := w.wasIdleSince(began.Add(-10 * time.Second))
-	newsTime, hadShortQueues := w.newsTime(), w.LongestWait() < promptCall
+	newsTime, hadShortQueues := w.newsTime(), w.LongestWaitSince(began.Add(-probeEvery)) < promptCall
 	answer, err := dial(w.ctx, caller, callee)
 	a := attempt{
 		began: began, took: time.Since(began), drain: w.drainAt(began),
@@ -113,9 +116,10 @@ func (p *probes) call(pair [2]*device) {
 		a.took, err)
 	var toldOffline bool
 	w.locked(func() { toldOffline = !caller.toldOffline.Before(began) })
-	known := callee.isOnlineSince(began.Add(-newsTime)) && !callee.wasStranded()
+	known := callee.isOnlineSince(began.Add(-newsTime))
+	unannounced := callee.wasStranded() && w.hadSince(began, blockage)
 	seemedOffline := toldOffline || answer.Reason == invitation.CalleeOffline
-	if seemedOffline && known {
+	if seemedOffline && known && !unannounced {
 		w.faultf(neverOffline, "the call of %s from %s was told that %v is offline, and ended as %v %v", caller.User(),
 			w.clock(began), callee, answer.Outcome, answer.Reason)
 	}
@@ -126,9 +130,10 @@ func (p *probes) call(pair [2]*device) {
 		w.faultf(idleAccepts, "node %s has refused a call, at a round trip of %v", caller.node(), w.distance())
 	}
 	late := !a.answered || a.took > slowestCall
-	// A node cannot reject a call for the queues that the devices of a lost node are about to cause. The call passes
-	// several of them.
-	overtaken := hadShortQueues && w.LongestWait() > promptCall && w.hadSince(began, loss)
+	// A node cannot reject a call for the queues that the devices of a lost node are about to cause. They may
+	// return at any time within the grace.
+	waitedInQueues := a.took <= callHops*w.LongestWaitSince(began)
+	overtaken := hadShortQueues && waitedInQueues && w.hadSince(began.Add(-invitation.DefaultCallGrace), loss)
 	judged := known && p.timed && !overtaken && !w.hadSince(began, overload, blockage)
 	if !a.refused && late && judged {
 		w.faultf(boundedWait, "the call of %v to %v has ended as %v %v after %v, with the error %v", caller, callee,

@@ -31,16 +31,22 @@ type Bounded struct {
 
 	sent, handled atomic.Int64
 
-	mu          sync.Mutex
-	capacity    int
-	lag         time.Duration
-	roundTrip   time.Duration
-	arrivals    map[[2]string]time.Time // of the last message from one node to another
-	links       map[string]*boundedLink // of each node's latest start
-	changed     chan struct{}           // is closed and replaced when a waiting message may have become due
-	queuedAt    time.Time               // when a message had last waited for more than noticeableWait
-	behindAt    time.Time               // the same for longWait
-	longestWait time.Duration
+	mu        sync.Mutex
+	capacity  int
+	lag       time.Duration
+	roundTrip time.Duration
+	arrivals  map[[2]string]time.Time // of the last message from one node to another
+	links     map[string]*boundedLink // of each node's latest start
+	changed   chan struct{}           // is closed and replaced when a waiting message may have become due
+	queuedAt  time.Time               // when a message had last waited for more than noticeableWait
+	behindAt  time.Time               // the same for longWait
+	waits     []wait                  // each is longer than all later ones
+}
+
+// wait is the time for which a message has waited in a queue.
+type wait struct {
+	endedAt time.Time
+	length  time.Duration
 }
 
 // NewBounded returns a cluster without nodes, and so far without a bound. fault may be nil. It is called like
@@ -137,17 +143,28 @@ func (b *Bounded) noteWait(waited time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.queuedAt = time.Now()
-	b.longestWait = max(b.longestWait, waited)
+	for len(b.waits) > 0 && b.waits[len(b.waits)-1].length <= waited {
+		b.waits = b.waits[:len(b.waits)-1]
+	}
+	b.waits = append(b.waits, wait{b.queuedAt, waited})
 	if waited > longWait {
 		b.behindAt = b.queuedAt
 	}
 }
 
 // LongestWait returns the longest time for which a message has waited in a queue so far.
-func (b *Bounded) LongestWait() time.Duration {
+func (b *Bounded) LongestWait() time.Duration { return b.LongestWaitSince(time.Time{}) }
+
+// LongestWaitSince is like LongestWait, for the messages that were handled from a time on.
+func (b *Bounded) LongestWaitSince(at time.Time) time.Duration {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.longestWait
+	for _, w := range b.waits {
+		if !w.endedAt.Before(at) {
+			return w.length
+		}
+	}
+	return 0
 }
 
 // travelTime returns the delay of the next message on a route. It keeps the messages in order when the route changes.
