@@ -20,7 +20,7 @@ EXPLOREFLAGS ?=
 FULL ?=
 QUICK ?=
 SEED ?= 1
-IDLE ?= 3m
+IDLE ?=
 HOLD ?= 20000
 SOCKETS ?=
 TAGS ?=
@@ -461,8 +461,8 @@ chaos-broken: ## The same on nodes whose recovery is broken: fails unless that i
 
 .PHONY: chaos
 chaos: ## As chaos-smoke for ten minutes, with longer faults; also checks that the nodes free their memory
-	go run ./loadtest --chaos --users 300 --rate 125 --duration 10m --chaos-every 8s --linger 30s --chaos-idle $(IDLE) \
-		--chaos-backend --seed $(SEED)
+	go run ./loadtest --chaos --users 300 --rate 125 --duration 10m --chaos-every 8s --linger 30s \
+		--chaos-idle $(or $(IDLE),3m) --chaos-backend --seed $(SEED)
 
 .PHONY: chaos-three
 chaos-three: ## Run make chaos with SEED and the two seeds after it, and print all summaries at the end
