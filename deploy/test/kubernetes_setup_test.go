@@ -147,9 +147,11 @@ func applyOverlay(t *testing.T) (service string) {
 	return "ringfleet"
 }
 
-// uninstall removes the namespace, and waits until its pods have ended.
+// uninstall removes the namespace, and waits until its pods have ended. The pods go first: if Kubernetes finds one in
+// the namespace, it looks again only after half of that pod's grace period, which is five minutes.
 func uninstall(t *testing.T) {
 	t.Helper()
+	runKubectl(t, "delete", "statefulsets", "--all", "--cascade=foreground", "--timeout=3m")
 	runKubectl(t, "delete", "namespace", "ringfleet", "--ignore-not-found", "--timeout=3m")
 }
 
