@@ -464,6 +464,11 @@ func (l *leg) eachAwaited(now Time, f func(awaited)) {
 	}
 }
 
+// hasGuests reports whether the home of another seat has recently named a guest.
+func (p *peer) hasGuests(now Time) bool {
+	return slices.ContainsFunc(p.known().guests, func(a awaited) bool { return now < a.until })
+}
+
 func (l *leg) awaitsGuests(now Time) (awaits bool) {
 	l.eachAwaited(now, func(awaited) { awaits = true })
 	return awaits

@@ -55,6 +55,8 @@ func (l *leg) concerns(s *Step, p *peer) bool {
 		return false
 	case p.hasEnded && p.known().event.Grade == Estimate: // its home waits for a chance to correct that
 		return s.Now < p.goneAt.Add(s.Config.Linger)
+	case l.stage.over() && p.hasGuests(s.Now): // a host who has left must stop its rings when the last member leaves
+		return true
 	case s.Now >= p.goneAt.Add(vacancy):
 		return false
 	}

@@ -23,3 +23,17 @@ func TestAnOpenCallStopsRingingWhenAllHangUpAtOnce(t *testing.T) {
 		}
 	}
 }
+
+// The host's home asks the members only every 3 s, so the last member's home must tell it.
+func TestAnOpenCallStopsRingingWhenItsLastMembersHangUp(t *testing.T) {
+	t.Parallel()
+	script(t, `
+		0s ann opens ben cat dan
+		1s ben answers ann
+		2s cat answers ann
+		10s ann hangs-up
+		19s ben hangs-up
+		19s cat hangs-up
+		50s ann holds
+	`).wantStopped("dan", "19 s")
+}
