@@ -24,7 +24,7 @@ func TestAnOpenCallStopsRingingWhenAllHangUpAtOnce(t *testing.T) {
 	}
 }
 
-// The host's home asks the members only every 3 s, so the last member's home must tell it.
+// The host's home asks the members only every 3 s, and their homes may have forgotten the call by then.
 func TestAnOpenCallStopsRingingWhenItsLastMembersHangUp(t *testing.T) {
 	t.Parallel()
 	script(t, `
@@ -32,8 +32,8 @@ func TestAnOpenCallStopsRingingWhenItsLastMembersHangUp(t *testing.T) {
 		1s ben answers ann
 		2s cat answers ann
 		10s ann hangs-up
-		19s ben hangs-up
-		19s cat hangs-up
-		50s ann holds
-	`).wantStopped("dan", "19 s")
+		49s ben hangs-up
+		49s cat hangs-up
+		55s ann holds
+	`).wantStopped("dan", "49 s")
 }
