@@ -57,17 +57,25 @@ func (u *Users) sayFor(ctx context.Context, d *peerwire.KnownDevice, r *peerpb.S
 
 // sayHere handles [rpc.SayFor].
 func (u *Users) sayHere(ctx context.Context, r *peerpb.SayForRequest) (*peerpb.SayForResponse, error) {
-	up := invitation.Up{Logout: true}
 	if len(r.GetCancelId()) == len(invitation.ID{}) {
-		up = invitation.Up{Call: &invitation.Call{Request: invitation.Cancel, ID: invitation.ID(r.GetCancelId())}}
+		cancel := &invitation.Call{Request: invitation.Cancel, ID: invitation.ID(r.GetCancelId())}
+		return &peerpb.SayForResponse{}, u.say(r, invitation.Up{Call: cancel})
 	}
-	if up.Logout { // a joinable call outlasts a logout
-		if _, err := u.hangUpHere(ctx, &peerpb.DeviceCallsRequest{Device: r.GetDevice(), LoggedOut: true}); err != nil {
-			return nil, err
-		}
+	calls := &peerpb.DeviceCallsRequest{Device: r.GetDevice(), LoggedOut: true}
+	if _, err := u.hangUpHere(ctx, calls); err != nil { // a joinable call outlasts a logout
+		return nil, err
 	}
-	if err := u.Homes.FromDevice(deviceOf(r.GetDevice()), r.GetConn(), up); err != nil {
-		return nil, apierror.Unavailable("the device's home is too busy: try again")
+	if err := u.say(r, invitation.Up{Logout: true}); err != nil {
+		return nil, err
 	}
-	return &peerpb.SayForResponse{}, nil
+	_, err := u.hangUpHere(ctx, calls) // the device may have reported an answer between those two steps
+	return &peerpb.SayForResponse{}, err
+}
+
+// say passes a message to a home on this node, as if its device had sent it.
+func (u *Users) say(r *peerpb.SayForRequest, up invitation.Up) error {
+	if u.Homes.FromDevice(deviceOf(r.GetDevice()), r.GetConn(), up) != nil {
+		return apierror.Unavailable("the device's home is too busy: try again")
+	}
+	return nil
 }
