@@ -136,8 +136,8 @@ func (a *sessionActor) handle(c *engine.Context, msg any) {
 			msg.reply <- moves
 		}
 	case drain:
-		if a.calls != nil {
-			a.step(now, nil, renewTickets{}, false) // first, because the device reads nothing after the end of its connection
+		if a.calls != nil { // first, because the device reads nothing after the end of its connection
+			a.step(now, nil, renewTickets{}, false)
 		}
 		input = m.Drain
 	case *connect:
