@@ -2,7 +2,6 @@ package visibility
 
 import (
 	"slices"
-	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -16,6 +15,9 @@ const (
 	// errorStreak is the number of quick errors in a row after which a user asks one question at a time. Errors that
 	// concern single contacts are too rare for that.
 	errorStreak = 8
+	// instantAnswersPerError is the number of instant answers that take back one error. So the scattered errors of a fast
+	// back end are forgotten, and an outage shows unless a cache in the hook spares the back end nearly all questions.
+	instantAnswersPerError = 16
 )
 
 // blame tells trouble of the whole back end from trouble that concerns one user. Users take turns, so trouble of the
@@ -24,12 +26,8 @@ type blame struct {
 	slowUser    invitation.User // of the latest slow answer
 	slowAnswers int             // how many of the latest slow answers belong to slowUser
 
-	failed []failure // one for each user with quick errors since the latest answer
-}
-
-type failure struct {
-	user    invitation.User
-	instant bool // it has come as fast as an answer from a cache in the hook
+	failed         []invitation.User // the users with quick errors since the latest answer
+	instantAnswers int               // that have not taken back an error yet
 }
 
 func (b *blame) noteSlow(user invitation.User) {
@@ -49,18 +47,18 @@ func (b *blame) culprit() invitation.User {
 
 func (b *blame) noteAnswer() { b.failed = b.failed[:0] }
 
-// noteInstantAnswer takes back one error that has come just as fast. It says nothing about slower errors, because a
-// cache in the hook answers during an outage, too.
+// noteInstantAnswer counts for less than noteAnswer, because a cache in the hook answers during an overload, too.
 func (b *blame) noteInstantAnswer() {
-	if i := slices.IndexFunc(b.failed, func(f failure) bool { return f.instant }); i >= 0 {
-		b.failed = slices.Delete(b.failed, i, i+1)
+	if b.instantAnswers++; b.instantAnswers == instantAnswersPerError {
+		b.instantAnswers = 0
+		b.failed = b.failed[:max(len(b.failed)-1, 0)]
 	}
 }
 
 // noteError notes a quick error, and reports whether the back end is overloaded.
-func (b *blame) noteError(user invitation.User, latency time.Duration) (overloaded bool) {
-	if !slices.ContainsFunc(b.failed, func(f failure) bool { return f.user == user }) {
-		b.failed = append(b.failed, failure{user, latency < instant})
+func (b *blame) noteError(user invitation.User) (overloaded bool) {
+	if !slices.Contains(b.failed, user) {
+		b.failed = append(b.failed, user)
 	}
 	if len(b.failed) < failingUsers {
 		return false

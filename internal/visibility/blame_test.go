@@ -92,45 +92,60 @@ func TestErrorsOfSingleUsersSlowNobodyDown(t *testing.T) {
 
 // TestScatteredErrorsOfAFastBackEnd: each of 20 users has one contact about whom the question fails.
 func TestScatteredErrorsOfAFastBackEnd(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := newChecker(t, func(_ context.Context, _ invitation.User, all []invitation.User) (invitation.Visibility, error) {
-			time.Sleep(instant / 2)
-			if all[0] == "contact0" {
-				return invitation.Visibility{}, errors.New("no such user")
-			}
-			return invitation.Visibility{Allowed: all}, nil
+	for _, errorTime := range []time.Duration{instant / 2, 5 * instant} {
+		t.Run(errorTime.String(), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) { scatteredErrorsOfAFastBackEnd(t, errorTime) })
 		})
-		for _, user := range contacts(20) {
-			start := time.Now()
-			if check(t.Context(), c, user, contacts(100)); time.Since(start) > 100*instant/2 {
-				t.Errorf("the query of %s has paused, and has taken %v", user, time.Since(start))
-			}
+	}
+}
+
+func scatteredErrorsOfAFastBackEnd(t *testing.T, errorTime time.Duration) {
+	t.Helper()
+	c := newChecker(t, func(_ context.Context, _ invitation.User, all []invitation.User) (invitation.Visibility, error) {
+		if all[0] == "contact0" {
+			time.Sleep(errorTime)
+			return invitation.Visibility{}, errors.New("no such user")
 		}
+		time.Sleep(instant / 2)
+		return invitation.Visibility{Allowed: all}, nil
 	})
+	for _, user := range contacts(20) {
+		start := time.Now()
+		if check(t.Context(), c, user, contacts(100)); time.Since(start) > 100*instant/2 {
+			t.Errorf("the query of %s has paused, and has taken %v", user, time.Since(start))
+		}
+	}
 }
 
 // TestOutageBehindACache: a cache in the hook answers four of five questions, and the back end fails the others.
 func TestOutageBehindACache(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var asked, reached atomic.Int64
-		c := newChecker(t, func(_ context.Context, _ invitation.User, all []invitation.User) (invitation.Visibility, error) {
-			if asked.Add(1)%5 != 0 {
-				return invitation.Visibility{Allowed: all}, nil
-			}
-			reached.Add(1)
-			time.Sleep(5 * time.Millisecond)
-			return invitation.Visibility{}, errors.New("503")
+	for _, errorTime := range []time.Duration{instant / 2, 5 * instant} {
+		t.Run(errorTime.String(), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) { outageBehindACache(t, errorTime) })
 		})
-		var queries sync.WaitGroup
-		for _, user := range contacts(500) {
-			queries.Go(func() { check(t.Context(), c, user, contacts(20)) })
-			time.Sleep(20 * time.Millisecond)
+	}
+}
+
+func outageBehindACache(t *testing.T, errorTime time.Duration) {
+	t.Helper()
+	var asked, reached atomic.Int64
+	c := newChecker(t, func(_ context.Context, _ invitation.User, all []invitation.User) (invitation.Visibility, error) {
+		if asked.Add(1)%5 != 0 {
+			return invitation.Visibility{Allowed: all}, nil
 		}
-		if got := reached.Load(); got > 200 { // a tenth of what reaches it without pauses
-			t.Errorf("%d questions have reached the failing back end in 10 s", got)
-		}
-		queries.Wait()
+		reached.Add(1)
+		time.Sleep(errorTime)
+		return invitation.Visibility{}, errors.New("503")
 	})
+	var queries sync.WaitGroup
+	for _, user := range contacts(500) {
+		queries.Go(func() { check(t.Context(), c, user, contacts(20)) })
+		time.Sleep(20 * time.Millisecond)
+	}
+	if got := reached.Load(); got > 200 { // a tenth of what reaches it without pauses
+		t.Errorf("%d questions have reached the failing back end in 10 s", got)
+	}
+	queries.Wait()
 }
 
 // TestOneSlowUserSlowsNobodyDown: mallory makes a query each second, and only her questions are slow.

@@ -344,7 +344,7 @@ func (c *Checker) noteQuickError(a *asker, m *measurement) {
 	if a.errors++; a.errors >= errorStreak {
 		c.failing.Put(a.user, true, errorHold)
 	}
-	if c.blame.noteError(a.user, m.latency) {
+	if c.blame.noteError(a.user) {
 		c.window.backOff(time.Now(), m)
 	}
 }
