@@ -100,9 +100,11 @@ func (l *Locations) isMoving(id invitation.ID) bool {
 	return slices.ContainsFunc(append(l.announced(id), l.self), func(node string) bool { return l.isMark(id, node) })
 }
 
+// isMark goes by the time that a location has left. No grace is longer than MaxTimer, and the location of a live
+// invitation is never that close to its end.
 func (l *Locations) isMark(id invitation.ID, node string) bool {
 	e, ok := l.table.Get(location{id, node}.key())
-	return ok && time.Until(e.Expires) <= l.grace
+	return ok && time.Until(e.Expires) <= invitation.MaxTimer
 }
 
 // announced returns the other nodes that have a location for an invitation.

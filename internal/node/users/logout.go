@@ -68,8 +68,9 @@ func (u *Users) sayHere(ctx context.Context, r *peerpb.SayForRequest) (*peerpb.S
 	if err := u.say(r, invitation.Up{Logout: true}); err != nil {
 		return nil, err
 	}
-	_, err := u.hangUpHere(ctx, calls) // the device may have reported an answer between those two steps
-	return &peerpb.SayForResponse{}, err
+	// The device may have reported an answer between those two steps. After an error that call ends by itself in 15 s.
+	_, _ = u.hangUpHere(ctx, calls)
+	return &peerpb.SayForResponse{}, nil
 }
 
 // say passes a message to a home on this node, as if its device had sent it.

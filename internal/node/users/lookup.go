@@ -107,7 +107,9 @@ func (u *Users) Search(ctx context.Context, id invitation.ID) (*peerwire.KnownIn
 	ticker := time.NewTicker(searchPoll)
 	defer ticker.Stop()
 	var asked []string
+	moved := false // the last location may replace a mark too late for a query
 	for poll, last := 0, int(searchTime/searchPoll); poll <= last; poll++ {
+		moved = moved || u.Locations.isMoving(id)
 		nodes := u.Locations.of(id)
 		if poll == 0 || poll == last {
 			asked, nodes = nil, append(nodes, u.Peers.Lacking(cluster.FeatureLocations)...)
@@ -132,7 +134,7 @@ func (u *Users) Search(ctx context.Context, id invitation.ID) (*peerwire.KnownIn
 	if !u.Homes.Complete() { // the invitation's node may not know yet that this node has taken the shard over
 		return nil, errRegistering
 	}
-	if u.Locations.isMoving(id) {
+	if moved || u.Locations.isMoving(id) {
 		return nil, errMoving
 	}
 	return nil, nil //nolint:nilnil // there is none
