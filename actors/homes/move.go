@@ -3,7 +3,6 @@ package homes
 import (
 	"context"
 	"iter"
-	"slices"
 
 	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/invitation/facts"
@@ -75,15 +74,27 @@ func (h *Host) Drain(d facts.Device) { _ = h.homes.TellAlways(d, drain{}) }
 // RenewTickets gives each connected device a new ticket for each of its calls, for a node that is about to close the
 // connections. [Host.Drain] does that by itself. It returns early if ctx is done. An actor must not call it.
 func (h *Host) RenewTickets(ctx context.Context) {
+	if h.options.Calls == nil {
+		return
+	}
 	renew := func(c *call.Home, s *call.Step) bool {
 		c.RenewTickets(s)
 		return true
 	}
-	for _, d := range slices.Collect(h.Devices()) {
-		if h.Idle(d) {
-			continue
+	var devices []facts.Device
+	h.updates.activeHomes.each(func(d facts.Device, a activity) {
+		if !a.disconnected {
+			devices = append(devices, d)
 		}
-		if _, err := h.changeCall(ctx, d, renew); err != nil {
+	})
+	replies, asked := inspect[bool]{make(chan *bool, len(devices))}, 0
+	for _, d := range devices {
+		if ctx.Err() == nil && h.homes.TellLive(d, changeCall{replies, renew}) {
+			asked++
+		}
+	}
+	for range asked {
+		if _, err := awaitReply(ctx, h, replies.reply); err != nil {
 			return
 		}
 	}

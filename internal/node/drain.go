@@ -40,9 +40,14 @@ func (n *Node) Drain(ctx context.Context) error {
 	return n.gateway.EndAll(ctx)
 }
 
+// renewTimeout bounds the wait for new tickets, because a home that panics does not reply.
+const renewTimeout = 5 * time.Second
+
 // renewTickets is for the devices whose connections the gateway is about to close. It takes at most half of the time.
 func (n *Node) renewTickets(ctx context.Context) {
 	ctx, cancel := half(ctx)
+	defer cancel()
+	ctx, cancel = context.WithTimeout(ctx, renewTimeout)
 	defer cancel()
 	n.homes.RenewTickets(ctx)
 }
