@@ -50,6 +50,7 @@ func (a *invitationActor) Receive(c *engine.Context, msg any) {
 	input := m.Update
 	switch msg := msg.(type) {
 	case *home.ToInvitation:
+		a.reportAwaited(msg)
 		input = func(s *home.Step) { m.FromHome(s, msg) }
 	case *facts.Message:
 		input = func(s *home.Step) { m.Receive(s, msg) }
@@ -66,7 +67,6 @@ func (a *invitationActor) Receive(c *engine.Context, msg any) {
 		input(s)
 		a.observe(now) // before the effects are carried out
 	})
-	a.reportAwaited(msg)
 	if m.Done() {
 		a.reportRemoval(now)
 		m.Revoke(a.host.leases)

@@ -165,12 +165,12 @@ func (a *invitationActor) answerDeadline(now invitation.Time) invitation.Time {
 	return at
 }
 
-// reportAwaited reports an invitation that an input has created without its terms.
-func (a *invitationActor) reportAwaited(msg any) {
-	if a.reported.known || a.machine.Done() || a.host.options.Awaited == nil {
+// reportAwaited reports an invitation that was created for a device's report, which does not have the terms.
+func (a *invitationActor) reportAwaited(m *home.ToInvitation) {
+	if !m.Create || m.FromDevice == nil || a.host.options.Awaited == nil {
 		return
 	}
-	if m, ok := msg.(*home.ToInvitation); ok && m.Create {
+	if w := m.FromDevice.Word; w != nil && w.Kind != invitation.WordDone && !a.reported.known {
 		a.host.options.Awaited(m.ID)
 	}
 }
