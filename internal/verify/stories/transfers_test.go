@@ -288,7 +288,7 @@ func TestAnOpenCallRingsOnWithoutItsHost(t *testing.T) {
 	})
 	t.Run("until the call ends", func(t *testing.T) {
 		p := script(t, begin+"19s ben hangs-up \n 20s cat hangs-up \n 50s ann holds")
-		p.wantStopped("dan", "21 s")
+		p.wantStopped("dan", "20 s")
 	})
 }
 
