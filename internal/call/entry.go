@@ -92,6 +92,7 @@ func (l *leg) advanceEntry(s *Step) bool {
 	if !g.admitted && !l.stage.over() {
 		l.enterByInvitation(s)
 	}
+	l.showFirstTicket(s)
 	switch {
 	case !l.own.answered(): // no other home knows of the leg
 		if l.stage.over() || s.reached(l.entryFailsAt(s)) {
@@ -154,15 +155,23 @@ func (l *leg) enterByInvitation(s *Step) {
 	l.enter(s, known)
 	l.guessStart(known)
 
-	g.inviter = terms.Caller
+	g.inviter, g.cameAsGuest = terms.Caller, true
 	g.coverAll(l.user(), terms.Adds.Roster)
 	l.grant(Verdict{MaxTalk: time.Duration(terms.MaxTalkSeconds) * time.Second, MaxStay: known.GuestStay})
-	if l.link.awayAt == 0 && s.Config.Keys != nil {
-		// The ticket overtakes the outcome, so that a device which knows that it is in the call can always prove it.
-		s.show(l.home.session.Conn, &invitation.LegView{ID: l.id, LegID: o.LegID, Ticket: l.ticket(s)})
-		last := len(s.Out) - 1
-		s.Out = slices.Insert(s.Out[:last], 0, s.Out[last])
+}
+
+// showFirstTicket gives a guest a ticket on each of its connections, until another home knows its seat. The ticket
+// overtakes the outcome, so that a device which knows that it is in the call can prove it.
+func (l *leg) showFirstTicket(s *Step) {
+	g, conn := l.group, l.home.session.Conn
+	isNewGuest := g.cameAsGuest && !g.accepted && !l.stage.over()
+	if !isNewGuest || l.link.awayAt != 0 || g.ticketConn == conn || s.Config.Keys == nil {
+		return
 	}
+	g.ticketConn = conn
+	s.show(conn, &invitation.LegView{ID: l.id, LegID: l.own.LegID, Ticket: l.ticket(s)})
+	last := len(s.Out) - 1
+	s.Out = slices.Insert(s.Out[:last], 0, s.Out[last])
 }
 
 // useUpInvitation keeps a guest who has had a seat from entering by the same invitation again. It runs at each change

@@ -39,6 +39,8 @@ type group struct {
 	listAt     Time // when to renew the listings
 	rollCallAt Time // see callRoll; 0: never
 
+	ticketConn uint64 // the last connection that showFirstTicket has used
+
 	admitted      bool // an invitation, a ticket or a member has shown that the leg has a seat
 	arrived       bool // another member has known this stay, perhaps before the leg came to this home
 	accepted      bool // another member has answered this home, and has not denied the seat
@@ -47,6 +49,7 @@ type group struct {
 	removed       bool
 	mayBeReported bool // another home may have reported the end of this stay, and no join has followed
 	cameLate      bool // the leg has come so late that the other homes may have finished the call and forgotten it
+	cameAsGuest   bool // an invitation has given the leg its seat at this home
 	cameAlone     bool // no other user had a seat in the leg's ticket
 	rebuilt       bool // see [ticket.Group]
 	// outlastsHost is set if at least two others had a seat when this leg ended.

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
@@ -85,6 +86,32 @@ func TestAGuestReportsItsLegAfterTheInvitationIsSettled(t *testing.T) {
 				t.Errorf("alice shows carol as connected: %t, want %t", enters, test.enters)
 			}
 		})
+	}
+}
+
+// No member's home answers, so carol earns no ordinary ticket. Her first one was lost with her connection.
+func TestAGuestGetsItsFirstTicketOnEachConnection(t *testing.T) {
+	alice, carol := settleAdd(t)
+	c := carol.cluster
+	c.lose = func(*call.Envelope) bool { return true }
+	carol.leg.KeepsTicket = true
+	carol.answer()
+	carol.disconnect()
+	carol.got = nil
+	carol.connect(2)
+	carol.report()
+	for _, got := range carol.got {
+		if got.View != nil && got.View.Ticket != "" {
+			carol.leg.Ticket = got.View.Ticket
+		}
+	}
+
+	carol.connect(3)
+	c.lose = nil
+	carol.report()
+	c.wait(5 * time.Second)
+	if state := alice.state("carol"); state != invitation.MemberConnected {
+		t.Errorf("after her move carol is %v", state)
 	}
 }
 
