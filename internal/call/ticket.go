@@ -62,8 +62,8 @@ func (l *leg) renewTicketAt(s *Step) Time {
 	return 0
 }
 
-// RenewTickets gives the device a new ticket for each of its calls. If the node stops and another device of a call does
-// not return, only this ticket says for how long that device was in the call.
+// RenewTickets gives the device a new ticket for each of its calls. The node may be stopping, and the other device of
+// a call may never reconnect. Then only this ticket says for how long the other device was in the call.
 func (h *Home) RenewTickets(s *Step) {
 	h.follow(s)
 	for _, l := range slices.Clone(h.legs) { // a copy, because update removes legs

@@ -27,7 +27,7 @@ type blame struct {
 	slowAnswers int             // how many of the latest slow answers belong to slowUser
 
 	failed         []invitation.User // the users with quick errors since the latest answer
-	instantAnswers int               // that have not taken back an error yet
+	instantAnswers int               // counts up to instantAnswersPerError
 }
 
 func (b *blame) noteSlow(user invitation.User) {

@@ -90,13 +90,19 @@ func TestErrorsOfSingleUsersSlowNobodyDown(t *testing.T) {
 	})
 }
 
-// TestScatteredErrorsOfAFastBackEnd: each of 20 users has one contact about whom the question fails.
-func TestScatteredErrorsOfAFastBackEnd(t *testing.T) {
+// withEachErrorTime runs a test with errors that are as fast as a cache, and with slower errors.
+func withEachErrorTime(t *testing.T, test func(t *testing.T, errorTime time.Duration)) {
+	t.Helper()
 	for _, errorTime := range []time.Duration{instant / 2, 5 * instant} {
 		t.Run(errorTime.String(), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) { scatteredErrorsOfAFastBackEnd(t, errorTime) })
+			synctest.Test(t, func(t *testing.T) { test(t, errorTime) })
 		})
 	}
+}
+
+// TestScatteredErrorsOfAFastBackEnd: each of 20 users has one contact about whom the question fails.
+func TestScatteredErrorsOfAFastBackEnd(t *testing.T) {
+	withEachErrorTime(t, scatteredErrorsOfAFastBackEnd)
 }
 
 func scatteredErrorsOfAFastBackEnd(t *testing.T, errorTime time.Duration) {
@@ -119,11 +125,7 @@ func scatteredErrorsOfAFastBackEnd(t *testing.T, errorTime time.Duration) {
 
 // TestOutageBehindACache: a cache in the hook answers four of five questions, and the back end fails the others.
 func TestOutageBehindACache(t *testing.T) {
-	for _, errorTime := range []time.Duration{instant / 2, 5 * instant} {
-		t.Run(errorTime.String(), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) { outageBehindACache(t, errorTime) })
-		})
-	}
+	withEachErrorTime(t, outageBehindACache)
 }
 
 func outageBehindACache(t *testing.T, errorTime time.Duration) {

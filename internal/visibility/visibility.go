@@ -339,7 +339,7 @@ func (c *Checker) assignBlame(a *asker, m *measurement) {
 	}
 }
 
-// noteQuickError slows down a user whose questions keep failing, or the whole node if those of several users do.
+// noteQuickError slows down a user whose questions keep failing. If several users fail, it slows down the whole node.
 func (c *Checker) noteQuickError(a *asker, m *measurement) {
 	if a.errors++; a.errors >= errorStreak {
 		c.failing.Put(a.user, true, errorHold)

@@ -107,7 +107,7 @@ func (u *Users) Search(ctx context.Context, id invitation.ID) (*peerwire.KnownIn
 	ticker := time.NewTicker(searchPoll)
 	defer ticker.Stop()
 	var asked []string
-	moved := false // the last location may replace a mark too late for a query
+	moved := false // a mark counts even if a location replaces it after the last query
 	for poll, last := 0, int(searchTime/searchPoll); poll <= last; poll++ {
 		moved = moved || u.Locations.isMoving(id)
 		nodes := u.Locations.of(id)

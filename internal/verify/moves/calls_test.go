@@ -41,7 +41,8 @@ type call struct {
 	how parting
 	// The talk has ended between these two times. They differ if a device had no connection at the parting.
 	lastSignAt, partedAt time.Time
-	// claimedUntil is when a user without reports of media has left, too, during the grace; zero: none has.
+	// claimedUntil is when the other user has left, if that was during the grace and the call has no media. That user's
+	// app claims the wait as talk time. It is zero in all other cases.
 	claimedUntil time.Time
 }
 
