@@ -17,7 +17,7 @@ const (
 	errorStreak = 8
 	// instantAnswersPerError is the number of instant answers that take back one error. So the scattered errors of a fast
 	// back end are forgotten, and an outage shows unless a cache in the hook spares the back end nearly all questions.
-	instantAnswersPerError = 16
+	instantAnswersPerError = 8
 )
 
 // blame tells trouble of the whole back end from trouble that concerns one user. Users take turns, so trouble of the
@@ -26,8 +26,14 @@ type blame struct {
 	slowUser    invitation.User // of the latest slow answer
 	slowAnswers int             // how many of the latest slow answers belong to slowUser
 
-	failed         []invitation.User // the users with quick errors since the latest answer
-	instantAnswers int               // counts up to instantAnswersPerError
+	failed         []failing // the users with quick errors since the latest answer
+	instantAnswers int       // counts up to instantAnswersPerError
+}
+
+// failing is a user with quick errors that are not taken back yet.
+type failing struct {
+	user   invitation.User
+	errors int // at most errorStreak
 }
 
 func (b *blame) noteSlow(user invitation.User) {
@@ -47,18 +53,25 @@ func (b *blame) culprit() invitation.User {
 
 func (b *blame) noteAnswer() { b.failed = b.failed[:0] }
 
-// noteInstantAnswer counts for less than noteAnswer, because a cache in the hook answers during an overload, too.
+// noteInstantAnswer counts for less than noteAnswer, because a cache in the hook answers during an overload, too. The user
+// with the fewest errors is cleared first, so that one whose questions all fail does not keep others in the list.
 func (b *blame) noteInstantAnswer() {
-	if b.instantAnswers++; b.instantAnswers == instantAnswersPerError {
-		b.instantAnswers = 0
-		b.failed = b.failed[:max(len(b.failed)-1, 0)]
+	b.instantAnswers = (b.instantAnswers + 1) % instantAnswersPerError
+	if b.instantAnswers != 0 || len(b.failed) == 0 {
+		return
+	}
+	slices.SortFunc(b.failed, func(x, y failing) int { return x.errors - y.errors })
+	if b.failed[0].errors--; b.failed[0].errors == 0 {
+		b.failed = slices.Delete(b.failed, 0, 1)
 	}
 }
 
 // noteError notes a quick error, and reports whether the back end is overloaded.
 func (b *blame) noteError(user invitation.User) (overloaded bool) {
-	if !slices.Contains(b.failed, user) {
-		b.failed = append(b.failed, user)
+	if i := slices.IndexFunc(b.failed, func(f failing) bool { return f.user == user }); i >= 0 {
+		b.failed[i].errors = min(b.failed[i].errors+1, errorStreak)
+	} else {
+		b.failed = append(b.failed, failing{user: user, errors: 1})
 	}
 	if len(b.failed) < failingUsers {
 		return false

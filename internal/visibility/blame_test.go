@@ -100,7 +100,7 @@ func withEachErrorTime(t *testing.T, test func(t *testing.T, errorTime time.Dura
 	}
 }
 
-// TestScatteredErrorsOfAFastBackEnd: each of 20 users has one contact about whom the question fails.
+// TestScatteredErrorsOfAFastBackEnd: each user has one contact about whom the question fails.
 func TestScatteredErrorsOfAFastBackEnd(t *testing.T) {
 	withEachErrorTime(t, scatteredErrorsOfAFastBackEnd)
 }
@@ -115,10 +115,12 @@ func scatteredErrorsOfAFastBackEnd(t *testing.T, errorTime time.Duration) {
 		time.Sleep(instant / 2)
 		return invitation.Visibility{Allowed: all}, nil
 	})
-	for _, user := range contacts(20) {
-		start := time.Now()
-		if check(t.Context(), c, user, contacts(100)); time.Since(start) > 100*instant/2 {
-			t.Errorf("the query of %s has paused, and has taken %v", user, time.Since(start))
+	for _, listed := range []int{100, 10} {
+		for _, name := range contacts(20) {
+			user, start := invitation.User(fmt.Sprint(name, " with ", listed)), time.Now()
+			if check(t.Context(), c, user, contacts(listed)); time.Since(start) > 100*instant/2 {
+				t.Errorf("the query of %s has paused, and has taken %v", user, time.Since(start))
+			}
 		}
 	}
 }
