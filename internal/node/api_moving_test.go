@@ -68,3 +68,30 @@ func lookUpWhileCallerMoves(t *testing.T, owner string, grace time.Duration) {
 	time.Sleep(15 * time.Minute)
 	expect("after the outcome has expired", "not_found")
 }
+
+// The other nodes keep a lost node's locations for an hour. Those must not look like marks of a move near their end.
+func TestAPIDoesNotWaitForAnInvitationOfALostNode(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		f := newFleet(t, peers.NetworkOptions{})
+		a, b := f.Start("a"), f.Start("b")
+		defer f.StopAll()
+		time.Sleep(10 * time.Second)
+
+		phone := openRaw(t, a, userOn(t, a, "b"), "phone")
+		phone.next()
+		phone.request(invitation.Call{Request: invitation.Send, Key: "taxi", Callee: "bob"})
+		request := &apipb.GetInvitationRequest{InvitationId: phone.answer().ID.String()}
+		time.Sleep(time.Second)
+		f.Kill("a")
+		f.Start("c")
+
+		for minutes := 5; minutes <= 65; minutes += 5 {
+			time.Sleep(5 * time.Minute)
+			got := call(t, b, "InvitationService/GetInvitation", request, new(apipb.GetInvitationResponse))
+			if got.Code != "not_found" {
+				t.Errorf("after %d minutes the lookup has the error %q, want not_found", minutes, got.Code)
+			}
+		}
+	})
+}

@@ -36,12 +36,20 @@ func locationOf(key string) (l location) {
 	return l
 }
 
+// announcement is the value of a location in the table.
+type announcement struct {
+	key     string // only this is sent to other nodes
+	knownAt time.Time
+}
+
+func announce(key string) announcement { return announcement{key: key, knownAt: time.Now()} }
+
 // Locations tells the owner of an invitation's shard which node has the invitation, so that the owner need not ask all
 // nodes. Make it with [NewLocations].
 type Locations struct {
 	self  string
 	grace time.Duration
-	table *replica.Table[string] // each value is its key
+	table *replica.Table[announcement]
 
 	mu    sync.Mutex // taken after the table's lock
 	nodes map[invitation.ID][]string
@@ -50,14 +58,14 @@ type Locations struct {
 // NewLocations returns the locations on the node called self. grace is how long a node waits for a caller.
 func NewLocations(self string, grace time.Duration, g *replication.Group) *Locations {
 	l := &Locations{self: self, grace: grace, nodes: map[invitation.ID][]string{}}
-	l.table = replication.NewTable(g, replication.Spec[string]{
+	l.table = replication.NewTable(g, replication.Spec[announcement]{
 		Name:   "locations",
-		Encode: func(key string) ([]byte, error) { return []byte(key), nil },
-		Decode: func(data []byte, _ time.Duration) (string, error) { return string(data), nil },
-	}, replica.Config[string]{
+		Encode: func(a announcement) ([]byte, error) { return []byte(a.key), nil },
+		Decode: func(data []byte, _ time.Duration) (announcement, error) { return announce(string(data)), nil },
+	}, replica.Config[announcement]{
 		Max: maxLocations, Interval: locationInterval, ShortMemory: true, Added: l.added, Removed: l.removed,
-		Size: func(key string) int { return len(key) },
-		Holders: func(e *replica.Entry[string]) []string {
+		Size: func(a announcement) int { return len(a.key) },
+		Holders: func(e *replica.Entry[announcement]) []string {
 			at := locationOf(e.Key)
 			ranked := g.Ranked(at.id.Shard() % invitation.Shards) // the key may come from another node
 			if len(ranked) == 0 {
@@ -81,13 +89,14 @@ func (l *Locations) Add(id invitation.ID) { l.put(id, locationLife) }
 func (l *Locations) MarkMoving(id invitation.ID) { l.put(id, l.grace) }
 
 func (l *Locations) put(id invitation.ID, life time.Duration) {
-	key := location{id, l.self}.key()
-	l.table.Put(replica.Entry[string]{Key: key, Value: key, Expires: time.Now().Add(life)})
+	value := announce(location{id, l.self}.key())
+	l.table.Put(replica.Entry[announcement]{Key: value.key, Value: value, Expires: value.knownAt.Add(life)})
 }
 
 // Remove announces that this node no longer has an invitation.
 func (l *Locations) Remove(id invitation.ID) {
-	l.table.Put(replica.Entry[string]{Key: location{id, l.self}.key(), Deleted: true, Keep: time.Now().Add(removedKeep)})
+	key := location{id, l.self}.key()
+	l.table.Put(replica.Entry[announcement]{Key: key, Deleted: true, Keep: time.Now().Add(removedKeep)})
 }
 
 // of returns the other nodes that have an invitation. There are two while its caller moves.
@@ -100,11 +109,11 @@ func (l *Locations) isMoving(id invitation.ID) bool {
 	return slices.ContainsFunc(append(l.announced(id), l.self), func(node string) bool { return l.isMark(id, node) })
 }
 
-// isMark goes by the time that a location has left. No grace is longer than MaxTimer, and the location of a live
-// invitation is never that close to its end.
+// isMark goes by the time that a location had left when this node learned of it. No grace is longer than MaxTimer, and
+// the location of a live invitation is never that close to its end.
 func (l *Locations) isMark(id invitation.ID, node string) bool {
 	e, ok := l.table.Get(location{id, node}.key())
-	return ok && time.Until(e.Expires) <= invitation.MaxTimer
+	return ok && e.Expires.Sub(e.Value.knownAt) <= invitation.MaxTimer
 }
 
 // announced returns the other nodes that have a location for an invitation.
@@ -114,16 +123,16 @@ func (l *Locations) announced(id invitation.ID) []string {
 	return slices.Clone(l.nodes[id])
 }
 
-func (l *Locations) added(key string) {
-	if at := locationOf(key); at.node != l.self {
+func (l *Locations) added(a announcement) {
+	if at := locationOf(a.key); at.node != l.self {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		l.nodes[at.id] = append(l.nodes[at.id], at.node)
 	}
 }
 
-func (l *Locations) removed(key string, _ replica.Cause) {
-	at := locationOf(key)
+func (l *Locations) removed(a announcement, _ replica.Cause) {
+	at := locationOf(a.key)
 	if at.node == l.self {
 		return
 	}
