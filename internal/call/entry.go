@@ -168,8 +168,13 @@ func (l *leg) showFirstTicket(s *Step) {
 	if !isNewGuest || l.link.awayAt != 0 || g.ticketConn == conn || s.Config.Keys == nil {
 		return
 	}
+	v := &invitation.LegView{ID: l.id, LegID: l.own.LegID}
+	if g.ticketConn != 0 { // the device may be in the call by now, and takes each view as its whole state
+		v = l.view(s.Now)
+	}
 	g.ticketConn = conn
-	s.show(conn, &invitation.LegView{ID: l.id, LegID: l.own.LegID, Ticket: l.ticket(s)})
+	v.Ticket = l.ticket(s)
+	s.show(conn, v)
 	last := len(s.Out) - 1
 	s.Out = slices.Insert(s.Out[:last], 0, s.Out[last])
 }

@@ -104,6 +104,9 @@ func TestAGuestGetsItsFirstTicketOnEachConnection(t *testing.T) {
 		if got.View != nil && got.View.Ticket != "" {
 			carol.leg.Ticket = got.View.Ticket
 		}
+		if got.View != nil && !got.View.Joinable {
+			t.Errorf("a view takes back what carol knows of her call: %+v", got.View)
+		}
 	}
 
 	carol.connect(3)
