@@ -72,10 +72,11 @@ func (h *Host) Move(ctx context.Context, d facts.Device, may func(conn uint64) b
 func (h *Host) Drain(d facts.Device) { _ = h.homes.TellAlways(d, drain{}) }
 
 // RenewTickets gives each connected device a new ticket for each of its calls, for a node that is about to close the
-// connections. [Host.Drain] does that by itself. It returns early if ctx is done. An actor must not call it.
-func (h *Host) RenewTickets(ctx context.Context) {
+// connections. [Host.Drain] does that by itself. It returns an error if ctx is done first. An actor must not call
+// it.
+func (h *Host) RenewTickets(ctx context.Context) error {
 	if h.options.Calls == nil {
-		return
+		return nil
 	}
 	renew := func(c *call.Home, s *call.Step) bool {
 		c.RenewTickets(s)
@@ -95,9 +96,10 @@ func (h *Host) RenewTickets(ctx context.Context) {
 	}
 	for range asked {
 		if _, err := awaitReply(ctx, h, replies.reply); err != nil {
-			return
+			return err
 		}
 	}
+	return context.Cause(ctx)
 }
 
 // Moving returns the number of devices that were sent to another node, and have neither arrived nor become overdue.

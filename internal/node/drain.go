@@ -49,7 +49,10 @@ func (n *Node) renewTickets(ctx context.Context) {
 	defer cancel()
 	ctx, cancel = context.WithTimeout(ctx, renewTimeout)
 	defer cancel()
-	n.homes.RenewTickets(ctx)
+	if err := n.homes.RenewTickets(ctx); err != nil {
+		n.config.Logger.Warn("some calls have no new ticket before the stop, so their talk time may be too short",
+			"error", err)
+	}
 }
 
 // moveDevices sends the devices to other nodes, as long as one of them serves and canceled returns false. The gateway
