@@ -50,9 +50,12 @@ func (a AddState) encode(r *Reply) *clientpb.ServerFrame {
 func addStateFrame(m *clientpb.AddState) (ServerFrame, error) {
 	var a AddState
 	if m.GetLocal() != nil {
-		var err error
-		if a.Notice, err = localNotice(m.GetLocal()); err != nil {
+		n, err := localNotice(m.GetLocal())
+		if err != nil {
 			return ServerFrame{}, err
+		}
+		a.Notice = &invitation.Notice{ // the state of an add has only these fields
+			ID: n.ID, Side: n.Side, Local: n.Local, Code: n.Code, Reason: n.Reason, Peer: n.Peer, Response: n.Response,
 		}
 	}
 	return replyFrame("state of an add", m, a)
