@@ -178,6 +178,8 @@ func (h *Home) admit(s *Step, known *leg, r *invitation.Leg) *leg {
 		why = invitation.NotJoinable
 	case joins && !allowJoin(s):
 		why = invitation.SendRate
+	case joins && h.acceptsAdd(r.Group):
+		why = invitation.NoSuchCall
 	case known == nil:
 		return h.open(s, r)
 	case known.yieldsTo(r):

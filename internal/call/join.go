@@ -88,6 +88,16 @@ func (h *Home) joinHere(s *Step, known *leg, r *invitation.Leg) (*leg, invitatio
 	return known, ""
 }
 
+// acceptsAdd reports whether the device is accepting an invitation to a group. It must not join that group meanwhile:
+// the accepted leg would take the seat from the joined one, and the device would give up both.
+func (h *Home) acceptsAdd(g *invitation.LegGroup) bool {
+	return g != nil && slices.ContainsFunc(h.legs, func(l *leg) bool {
+		accepts := l.side == invitation.Callee && l.link.busy && l.link.awayAt == 0
+		isEntering := !l.own.answered() && !l.stage.over() && l.stage != joining
+		return accepts && isEntering && l.callID() == g.ID
+	})
+}
+
 // barsJoin returns why this device cannot have any seat in the leg's group, or "".
 func (l *leg) barsJoin(s *Step) invitation.Cause {
 	switch {

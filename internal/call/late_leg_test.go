@@ -118,6 +118,26 @@ func TestAGuestGetsItsFirstTicketOnEachConnection(t *testing.T) {
 	}
 }
 
+func TestAJoinDoesNotDisplaceAnAcceptOfTheSameDevice(t *testing.T) {
+	alice, carol := settleAdd(t)
+	carol.leg.Busy = true
+	carol.report()
+	carol.got = nil
+	carol.say(invitation.Talk{Leg: &invitation.Leg{
+		ID: callID, LegID: carol.leg.LegID + 1, Side: invitation.Caller, Peer: "alice",
+		Joinable: true, Replaces: 1, Group: carol.leg.Group,
+	}})
+	if v := carol.view(); v.ID != callID || v.JoinError != invitation.NoSuchCall {
+		t.Errorf("the join is not refused at once: %+v", v)
+	}
+
+	carol.answer()
+	carol.cluster.wait(5 * time.Second)
+	if state := alice.state("carol"); state != invitation.MemberConnected {
+		t.Errorf("after her accept carol is %v", state)
+	}
+}
+
 func TestAGuestWhoHasMovedAndHungUpCannotUseTheInvitationAgain(t *testing.T) {
 	t.Run("settled", func(t *testing.T) { useInvitationAgain(t, false, true) })
 	t.Run("unsettled", func(t *testing.T) { useInvitationAgain(t, false, false) })
