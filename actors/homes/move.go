@@ -72,8 +72,8 @@ func (h *Host) Move(ctx context.Context, d facts.Device, may func(conn uint64) b
 func (h *Host) Drain(d facts.Device) { _ = h.homes.TellAlways(d, drain{}) }
 
 // RenewTickets gives each connected device a new ticket for each of its calls, for a node that is about to close the
-// connections. [Host.Drain] does that by itself. It returns an error if ctx is done first. An actor must not call
-// it.
+// connections. [Host.Drain] does that by itself. It returns an error if it could not wait for all devices. An
+// actor must not call it.
 func (h *Host) RenewTickets(ctx context.Context) error {
 	if h.options.Calls == nil {
 		return nil
@@ -90,7 +90,10 @@ func (h *Host) RenewTickets(ctx context.Context) error {
 	})
 	replies, asked := inspect[bool]{make(chan *bool, len(devices))}, 0
 	for _, d := range devices {
-		if ctx.Err() == nil && h.homes.TellLive(d, changeCall{replies, renew}) {
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		if h.homes.TellLive(d, changeCall{replies, renew}) {
 			asked++
 		}
 	}
@@ -99,7 +102,7 @@ func (h *Host) RenewTickets(ctx context.Context) error {
 			return err
 		}
 	}
-	return context.Cause(ctx)
+	return nil
 }
 
 // Moving returns the number of devices that were sent to another node, and have neither arrived nor become overdue.

@@ -88,13 +88,13 @@ func (h *Home) joinHere(s *Step, known *leg, r *invitation.Leg) (*leg, invitatio
 	return known, ""
 }
 
-// acceptsAdd reports whether the device is accepting an invitation to a group. It must not join that group meanwhile:
-// the accepted leg would take the seat from the joined one, and the device would give up both.
+// acceptsAdd reports whether the device is about to enter a group by a confirmed accept. It must not join that group
+// meanwhile: the accepted leg would take the seat from the joined one, and the device would give up both.
 func (h *Home) acceptsAdd(g *invitation.LegGroup) bool {
 	return g != nil && slices.ContainsFunc(h.legs, func(l *leg) bool {
-		accepts := l.side == invitation.Callee && l.link.busy && l.link.awayAt == 0
-		isEntering := !l.own.answered() && !l.stage.over() && l.stage != joining
-		return accepts && isEntering && l.callID() == g.ID
+		isGuest := l.group != nil && l.group.cameAsGuest && l.group.ID == g.ID
+		isEntering := !l.own.answered() && !l.stage.over() && l.link.awayAt == 0
+		return isGuest && isEntering
 	})
 }
 

@@ -120,7 +120,6 @@ func TestAGuestGetsItsFirstTicketOnEachConnection(t *testing.T) {
 
 func TestAJoinDoesNotDisplaceAnAcceptOfTheSameDevice(t *testing.T) {
 	alice, carol := settleAdd(t)
-	carol.leg.Busy = true
 	carol.report()
 	carol.got = nil
 	carol.say(invitation.Talk{Leg: &invitation.Leg{

@@ -16,7 +16,7 @@ const (
 	// concern single contacts are too rare for that.
 	errorStreak = 8
 	// instantAnswersPerError is the number of instant answers that take back one error. So the scattered errors of a fast
-	// back end are forgotten, and an outage shows unless a cache in the hook spares the back end nearly all questions.
+	// back end are forgotten, and an outage shows unless a cache in the hook answers more than eight of nine questions.
 	instantAnswersPerError = 8
 )
 
