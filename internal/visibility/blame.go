@@ -53,15 +53,16 @@ func (b *blame) culprit() invitation.User {
 
 func (b *blame) noteAnswer() { b.failed = b.failed[:0] }
 
-// noteInstantAnswer counts for less than noteAnswer, because a cache in the hook answers during an overload, too. The user
-// with the fewest errors is cleared first, so that one whose questions all fail does not keep others in the list.
+// noteInstantAnswer counts for less than noteAnswer, because a cache in the hook answers during an overload, too.
+// It takes back an error of the user with the fewest, so that a user whose questions all fail keeps nobody in the list.
 func (b *blame) noteInstantAnswer() {
 	b.instantAnswers = (b.instantAnswers + 1) % instantAnswersPerError
 	if b.instantAnswers != 0 || len(b.failed) == 0 {
 		return
 	}
 	slices.SortFunc(b.failed, func(x, y failing) int { return x.errors - y.errors })
-	if b.failed[0].errors--; b.failed[0].errors == 0 {
+	b.failed[0].errors--
+	if b.failed[0].errors == 0 {
 		b.failed = slices.Delete(b.failed, 0, 1)
 	}
 }

@@ -110,8 +110,8 @@ func (l *Locations) isMoving(id invitation.ID) bool {
 }
 
 // isMark goes by the time that a location had left when this node learned of it. No grace is longer than MaxTimer, and
-// the location of a live invitation is never that close to its end. A lost node's location can be, if its shard gets a
-// new owner in those last minutes. A lookup then fails as unavailable until the location expires.
+// the location of a live invitation is never that close to its end. A lost node's location looks like a mark only if
+// its shard gets a new owner in the location's last minutes. A lookup then fails as unavailable until it expires.
 func (l *Locations) isMark(id invitation.ID, node string) bool {
 	e, ok := l.table.Get(location{id, node}.key())
 	return ok && e.Expires.Sub(e.Value.knownAt) <= invitation.MaxTimer
