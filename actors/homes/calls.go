@@ -270,7 +270,7 @@ func aboutCalls(msg any) bool {
 	switch m := msg.(type) {
 	case *deviceInput:
 		return m.up.Talk != nil
-	case *call.Envelope, checked, silent, changeCall, renewTickets, inspect[[]call.Summary]:
+	case *call.Envelope, checked, silent, changeCall, renewTickets, leaveCalls, inspect[[]call.Summary]:
 		return true
 	}
 	return false
@@ -300,6 +300,8 @@ func (a *sessionActor) receiveCall(s *call.Step, msg any) {
 		a.calls.Silent(s)
 	case renewTickets:
 		a.calls.RenewTickets(s)
+	case leaveCalls:
+		a.calls.LeaveAll(s)
 	case changeCall:
 		m.reply <- new(m.change(&a.calls.Home, s))
 	case inspect[[]call.Summary]:

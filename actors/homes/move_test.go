@@ -1,10 +1,13 @@
 package homes
 
 import (
+	"context"
+	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/invitation/session"
@@ -35,4 +38,31 @@ func TestEachMoveEnds(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The node logs the error, and goes on with its stop.
+func TestRenewTicketsReportsAHomeThatDoesNotReply(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorldWithCalls(t)
+		defer w.end()
+		n, incoming := w.nodes[0], make(chan *client.Call, 1)
+		bob, err := client.Dial(t.Context(), n, client.Options{User: "bob", OnCall: func(c *client.Call) { incoming <- c }})
+		must(t, err)
+		alice := n.phone("alice", "a")
+		defer closeAll(t, alice, &phone{Client: bob})
+		_, err = alice.Call(t.Context(), "bob", client.CallOptions{})
+		must(t, err)
+		must(t, (<-incoming).Accept(t.Context(), ""))
+		sleep(time.Second)
+
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		must(t, n.host.RenewTickets(ctx))
+
+		resume := n.block(facts.Device{User: "alice", Name: "a"})
+		defer resume()
+		if err := n.host.RenewTickets(ctx); !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("got %v, want the end of the context", err)
+		}
+	})
 }

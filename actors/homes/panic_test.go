@@ -10,7 +10,6 @@ import (
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/cluster/directory"
-	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/invitation/session"
@@ -94,22 +93,12 @@ func TestPanicIsSupervised(t *testing.T) {
 // node counts it once.
 func TestPanicDuringACall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{t: t, calls: &CallOptions{
-			Config: call.Config{Grace: time.Minute, Linger: time.Minute, MaxLegs: 4, MaxPeers: 4},
-			Check:  func(_, _ invitation.User, done func(bool)) { go done(true) }, Ended: func(*call.Ended) {},
-		}}
-		w.begin(1)
+		w := newWorldWithCalls(t)
 		defer w.end()
 		n := w.nodes[0]
 		var panicked atomic.Bool
 		n.fails = func(down *invitation.Down) bool {
 			return down.Talk != nil && down.Talk.Message != nil && !panicked.Swap(true)
-		}
-		check := func(err error) {
-			t.Helper()
-			if err != nil {
-				t.Fatal(err)
-			}
 		}
 		wantTalking := func(want int) {
 			t.Helper()
@@ -120,16 +109,16 @@ func TestPanicDuringACall(t *testing.T) {
 		}
 		incoming := make(chan *client.Call, 1)
 		bob, err := client.Dial(t.Context(), n, client.Options{User: "bob", OnCall: func(c *client.Call) { incoming <- c }})
-		check(err)
+		must(t, err)
 		defer bob.Close()
 		alice := n.phone("alice", "a")
 		defer alice.Close()
 		out, err := alice.Call(t.Context(), "bob", client.CallOptions{})
-		check(err)
-		check((<-incoming).Accept(t.Context(), ""))
+		must(t, err)
+		must(t, (<-incoming).Accept(t.Context(), ""))
 		wantTalking(1)
 
-		check(out.Send("hello"))
+		must(t, out.Send("hello"))
 		wantTalking(1)
 		if left := n.host.Stats().Homes.Left; left != 1 {
 			t.Errorf("%d homes have left, want 1", left)

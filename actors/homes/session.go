@@ -79,6 +79,9 @@ func (h *Host) noHome(_ facts.Device, msg any) {
 		m.reply <- nil
 	case trySend:
 		m.reply <- invitation.Answer{}
+	case logOut:
+		h.endInternal(m.conn)
+		close(m.done)
 	case *deviceInput: // the home was lost: the device must reconnect and report its state
 		h.endInternal(m.conn)
 	}
@@ -116,6 +119,9 @@ func (a *sessionActor) handle(c *engine.Context, msg any) {
 	switch msg := msg.(type) {
 	case trySend:
 		msg.reply <- m.TrySend(now, msg.send)
+		return
+	case logOut:
+		a.logOut(c, msg)
 		return
 	case update:
 		hasTurn = true

@@ -13,6 +13,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/actors/engine"
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
@@ -75,6 +76,34 @@ func newWorld(t *testing.T, nodes int, config session.Config) *world {
 	w := &world{t: t, config: config}
 	w.begin(nodes)
 	return w
+}
+
+// newWorldWithCalls starts one node that carries calls.
+func newWorldWithCalls(t *testing.T) *world {
+	w := &world{t: t, workers: 2, calls: &CallOptions{
+		Config: call.Config{Grace: time.Minute, MaxAbsence: time.Hour, Linger: time.Minute, MaxLegs: 4, MaxPeers: 4},
+		Check:  func(_, _ invitation.User, done func(bool)) { go done(true) }, Ended: func(*call.Ended) {},
+	}}
+	w.begin(1)
+	return w
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// block makes the home of a device leave its messages in the mailbox, until resume is called.
+func (n *node) block(d facts.Device) (resume func()) {
+	blocked := make(chan struct{})
+	go n.host.Move(context.Background(), d, func(uint64) bool {
+		<-blocked
+		return false
+	})
+	synctest.Wait()
+	return func() { close(blocked) }
 }
 
 // begin starts the first nodes.

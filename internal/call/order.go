@@ -224,6 +224,13 @@ func (h *Home) End(s *Step, o *Order) bool {
 	})
 }
 
+// LeaveAll ends the device's seat in each of its calls, because the back end logs the device out.
+func (h *Home) LeaveAll(s *Step) {
+	for _, c := range h.Calls(s) {
+		h.End(s, &Order{ID: c.ID, Reason: invitation.CallLoggedOut})
+	}
+}
+
 func (h *Home) atCall(s *Step, id invitation.ID, change func(*leg)) bool {
 	h.follow(s)
 	l := h.named(id)

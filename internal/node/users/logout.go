@@ -8,6 +8,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
@@ -23,10 +24,7 @@ func (u *Users) LogOut(ctx context.Context, user invitation.User, d *peerwire.Kn
 
 // LogOutHere logs out the device of a connection of this node, and ends its calls.
 func (u *Users) LogOutHere(ctx context.Context, user invitation.User, device invitation.Device, conn uint64) error {
-	_, err := u.sayHere(ctx, &peerpb.SayForRequest{
-		Device: &peerpb.DeviceName{User: string(user), Device: string(device)}, Conn: conn,
-	})
-	return err
+	return u.Homes.LogOut(ctx, facts.Device{User: user, Name: device}, conn)
 }
 
 // EndLogins implements apihandlers.Users.
@@ -57,26 +55,13 @@ func (u *Users) sayFor(ctx context.Context, d *peerwire.KnownDevice, r *peerpb.S
 
 // sayHere handles [rpc.SayFor].
 func (u *Users) sayHere(ctx context.Context, r *peerpb.SayForRequest) (*peerpb.SayForResponse, error) {
-	if len(r.GetCancelId()) == len(invitation.ID{}) {
-		cancel := &invitation.Call{Request: invitation.Cancel, ID: invitation.ID(r.GetCancelId())}
-		return &peerpb.SayForResponse{}, u.say(r, invitation.Up{Call: cancel})
+	device := deviceOf(r.GetDevice())
+	if len(r.GetCancelId()) != len(invitation.ID{}) {
+		return &peerpb.SayForResponse{}, u.Homes.LogOut(ctx, device, r.GetConn())
 	}
-	calls := &peerpb.DeviceCallsRequest{Device: r.GetDevice(), LoggedOut: true}
-	if _, err := u.hangUpHere(ctx, calls); err != nil { // a joinable call outlasts a logout
-		return nil, err
+	cancel := &invitation.Call{Request: invitation.Cancel, ID: invitation.ID(r.GetCancelId())}
+	if u.Homes.FromDevice(device, r.GetConn(), invitation.Up{Call: cancel}) != nil {
+		return nil, apierror.Unavailable("the device's home is too busy: try again")
 	}
-	if err := u.say(r, invitation.Up{Logout: true}); err != nil {
-		return nil, err
-	}
-	// The device may have reported an answer between those two steps. After an error that call ends by itself in 15 s.
-	_, _ = u.hangUpHere(ctx, calls)
 	return &peerpb.SayForResponse{}, nil
-}
-
-// say passes a message to a home on this node, as if its device had sent it.
-func (u *Users) say(r *peerpb.SayForRequest, up invitation.Up) error {
-	if u.Homes.FromDevice(deviceOf(r.GetDevice()), r.GetConn(), up) != nil {
-		return apierror.Unavailable("the device's home is too busy: try again")
-	}
-	return nil
 }

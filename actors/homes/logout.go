@@ -1,0 +1,40 @@
+package homes
+
+import (
+	"context"
+
+	"github.com/ringfleet/ringfleet/actors/engine"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+)
+
+// The inputs of a home for a logout by the back end.
+type (
+	logOut struct {
+		conn uint64
+		done chan struct{}
+	}
+	leaveCalls struct{}
+)
+
+// LogOut ends the calls of a device on this node, and logs out its connection conn, on behalf of the back end. The
+// device's own logout would leave a joinable call waiting for the app to return. An actor must not call it. It fails if
+// ctx is done or the host is closed.
+func (h *Host) LogOut(ctx context.Context, d facts.Device, conn uint64) error {
+	m := logOut{conn, make(chan struct{})}
+	if !h.homes.TellLive(d, m) {
+		h.endInternal(conn)
+		return nil
+	}
+	_, err := awaitReply(ctx, h, m.done)
+	return err
+}
+
+// logOut does both parts for one message, so that the device cannot answer a call between them.
+func (a *sessionActor) logOut(c *engine.Context, m logOut) {
+	if a.calls != nil {
+		a.step(c.Now(), nil, leaveCalls{}, false)
+	}
+	a.handle(c, &deviceInput{m.conn, invitation.Up{Logout: true}})
+	close(m.done)
+}
