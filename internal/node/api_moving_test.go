@@ -95,3 +95,30 @@ func TestAPIDoesNotWaitForAnInvitationOfALostNode(t *testing.T) {
 		}
 	})
 }
+
+// A device that reports the end of an invitation will not repeat its terms, so there is nothing to wait for.
+func TestAPIDoesNotWaitForAnInvitationThatItsCallerHasEnded(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		f := newFleet(t, peers.NetworkOptions{})
+		a, b := f.Start("a"), f.Start("b")
+		defer f.StopAll()
+		time.Sleep(10 * time.Second)
+
+		caller := userOn(t, a, "b")
+		phone := openRaw(t, a, caller, "phone")
+		stamp := phone.next().Welcome.Stamp
+		id := invitation.NewID(caller, "phone", "forgotten")
+		word := invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordDone, Local: invitation.LocalFailure}
+		loginRaw(t, a, invitation.Login{
+			User: caller, Device: "phone", Resume: true, Stamp: stamp, Words: []invitation.Word{word},
+		})
+		time.Sleep(time.Second)
+
+		request := &apipb.GetInvitationRequest{InvitationId: id.String()}
+		got := call(t, b, "InvitationService/GetInvitation", request, new(apipb.GetInvitationResponse))
+		if got.Code != "not_found" {
+			t.Errorf("the lookup has the error %q, want not_found", got.Code)
+		}
+	})
+}
