@@ -330,6 +330,8 @@ func (l *leg) settled(s *Step) bool {
 		return true // the other side learns the end from the invitation
 	case l.awaitsOutcome(), s.Now < l.mayArriveUntil(), l.awaitsRings():
 		return false
+	case l.anyPeer(func(p *peer) bool { return l.mustTellInviter(s.Now, p) }):
+		return false
 	case l.guessed() && l.home.probe.running(): // the home owes the event if the device is still here
 		return false
 	case l.othersGoOn(s.Now) && l.anyConnected(s.Now): // the connected members tell the missing ones

@@ -464,9 +464,9 @@ func (l *leg) eachAwaited(now Time, f func(awaited)) {
 	}
 }
 
-// hasGuests reports whether the home of another seat has recently named a guest.
-func (p *peer) hasGuests(now Time) bool {
-	return slices.ContainsFunc(p.known().guests, func(a awaited) bool { return now < a.until })
+// awaitsGuestsOf reports whether the home of another seat has recently named a guest who has not arrived.
+func (l *leg) awaitsGuestsOf(now Time, p *peer) bool {
+	return slices.ContainsFunc(p.known().guests, func(a awaited) bool { return now < a.until && !l.hasArrived(a) })
 }
 
 func (l *leg) awaitsGuests(now Time) (awaits bool) {

@@ -143,6 +143,13 @@ func (l *leg) ringsOn(g *guest) bool {
 	return g.rings && firstInvitation && l.stage.over() && l.group.outlastsHost && l.anyPeer((*peer).seatKept)
 }
 
+// mustTellInviter reports whether a user who has left still has rings, and has not acknowledged the end of this leg.
+// That user's home stops the rings when the last member leaves. It cannot ask a home that has forgotten its leg.
+func (l *leg) mustTellInviter(now Time, p *peer) bool {
+	justEnded := l.stage.over() && now < l.finale.at.Add(settleTime)
+	return justEnded && l.former(p) && p.heard() && !p.acked && l.awaitsGuestsOf(now, p)
+}
+
 // leftRingsBehind reports whether the host of an open call has left two others in it, and the host's ticket has first
 // invitations that may still ring.
 func (l *leg) leftRingsBehind() bool {

@@ -36,7 +36,7 @@ func (l *leg) inform(s *Step, last bool) {
 		if asks || hasNews || p.replyDue {
 			hasAsked := p.ackComing && !p.sendNow // the Syncs of the two homes have crossed
 			needsAck := !p.acked && !l.former(p) && !hasAsked
-			wantsReply := asks || needsAck
+			wantsReply := asks || needsAck || l.mustTellInviter(s.Now, p)
 			l.sendSync(s, p, wantsReply && !last)
 		}
 		l.inquire(s, p)
@@ -55,7 +55,7 @@ func (l *leg) concerns(s *Step, p *peer) bool {
 		return false
 	case p.hasEnded && p.known().event.Grade == Estimate: // its home waits for a chance to correct that
 		return s.Now < p.goneAt.Add(s.Config.Linger)
-	case l.stage.over() && p.hasGuests(s.Now): // a host who has left must stop its rings when the last member leaves
+	case l.mustTellInviter(s.Now, p):
 		return true
 	case s.Now >= p.goneAt.Add(vacancy):
 		return false
@@ -67,6 +67,8 @@ func (l *leg) concerns(s *Step, p *peer) bool {
 // askAt returns when to ask the home of another seat; 0: never.
 func (l *leg) askAt(s *Step, p *peer) Time {
 	switch {
+	case l.mustTellInviter(s.Now, p):
+		return max(p.sentAt, l.finale.at).Add(time.Second)
 	case l.former(p):
 		return l.askFormerAt(p)
 	case p.done, l.mayBeForged(p): // such a leg is sent only when it changes

@@ -97,6 +97,8 @@ func (n *Node) stepWithCalls(h *Home, input func(*call.Step)) {
 			n.CallEnv.CallEnded(e.Ended)
 		case e.Member != nil:
 			n.MemberEvent(e.Member)
+		case !e.CancelRing.IsZero() && n.CancelRing != nil:
+			n.CancelRing(e.CancelRing)
 		}
 	}
 }

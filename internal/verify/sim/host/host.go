@@ -96,6 +96,7 @@ type Node struct {
 	CallEnv     CallEnvironment
 	CallConfig  *call.Config
 	MemberEvent func(*call.MemberEvent) // needed only for group calls
+	CancelRing  func(invitation.ID)     // may be nil
 	Listings    call.Listings
 	Claims      call.Claims
 	PausedAt    call.Time                   // see [call.Step]
