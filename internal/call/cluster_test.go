@@ -189,8 +189,11 @@ func (n *node) SendToNode(m *facts.Message) {
 
 func (n *node) SendToDevice(conn uint64, down *invitation.Down) {
 	for _, d := range n.devices {
+		if d.conn != conn {
+			continue
+		}
+		d.frames = append(d.frames, down)
 		switch {
-		case d.conn != conn:
 		case down.Welcome != nil:
 			d.stamp = down.Welcome.Stamp
 		case down.Talk != nil:
@@ -281,6 +284,8 @@ type device struct {
 	leg         invitation.Leg
 	silentAt    call.Time // 0: it answers pings
 	got         []*invitation.Talk
+	frames      []*invitation.Down // of its present connection
+	words       []invitation.Word  // for its logins
 }
 
 var callID = invitation.NewID("alice", "phone", "key")
@@ -319,8 +324,10 @@ func (c *cluster) talking() (alice, bob *device) {
 func (d *device) connect(node int) {
 	c := d.cluster
 	c.conns++
-	d.node, d.conn = c.nodes[node], c.conns
-	login := &invitation.Login{User: d.User, Device: d.Name, Resume: d.stamp != 0, Stamp: d.stamp, Groups: c.groups}
+	d.node, d.conn, d.frames = c.nodes[node], c.conns, nil
+	login := &invitation.Login{
+		User: d.User, Device: d.Name, Resume: d.stamp != 0, Stamp: d.stamp, Groups: c.groups, Words: d.words,
+	}
 	d.node.do(func() { d.node.Connect(d.Device, d.node.WallClock(), d.conn, 0, login) })
 }
 

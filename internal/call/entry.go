@@ -2,7 +2,6 @@ package call
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/call/record"
@@ -165,7 +164,9 @@ func (l *leg) enterByInvitation(s *Step) {
 func (l *leg) showFirstTicket(s *Step) {
 	g, conn := l.group, l.home.session.Conn
 	isNewGuest := g.cameAsGuest && !g.accepted && !l.stage.over()
-	if !isNewGuest || l.link.awayAt != 0 || g.ticketConn == conn || s.Config.Keys == nil {
+	awaitsOutcome := l.stage == ringing && conn != 0 // the outcome does not wait for the device's report of the leg
+	hasLeg := l.link.awayAt == 0 || awaitsOutcome
+	if !isNewGuest || !hasLeg || g.ticketConn == conn || s.Config.Keys == nil {
 		return
 	}
 	v := &invitation.LegView{ID: l.id, LegID: l.own.LegID}
@@ -174,9 +175,7 @@ func (l *leg) showFirstTicket(s *Step) {
 	}
 	g.ticketConn = conn
 	v.Ticket = l.ticket(s)
-	s.show(conn, v)
-	last := len(s.Out) - 1
-	s.Out = slices.Insert(s.Out[:last], 0, s.Out[last])
+	s.showFirst(conn, v)
 }
 
 // useUpInvitation keeps a guest who has had a seat from entering by the same invitation again. It runs at each change

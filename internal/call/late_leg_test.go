@@ -1,6 +1,7 @@
 package call_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -115,6 +116,40 @@ func TestAGuestGetsItsFirstTicketOnEachConnection(t *testing.T) {
 	c.wait(5 * time.Second)
 	if state := alice.state("carol"); state != invitation.MemberConnected {
 		t.Errorf("after her move carol is %v", state)
+	}
+}
+
+// Carol's first ticket and her outcome were lost with her connection. On the next one she learns that she is in the
+// call, but it breaks before her report of the leg arrives. Then she changes her node.
+func TestAGuestGetsItsFirstTicketBeforeTheRepeatedOutcome(t *testing.T) {
+	alice, carol := settleAdd(t)
+	carol.report()
+	carol.disconnect()
+	carol.words = []invitation.Word{{ID: carol.leg.ID, Side: invitation.Callee, Kind: invitation.WordAccepting}}
+	carol.connect(2)
+	frames := carol.frames
+	outcomeAt := slices.IndexFunc(frames, func(f *invitation.Down) bool { return f.Notice != nil })
+	if len(frames) < 3 || frames[0].Welcome == nil || frames[1].Talk == nil || outcomeAt != 2 {
+		t.Fatalf("the outcome is frame %d of %d, want a Welcome, a view and the outcome", outcomeAt+1, len(frames))
+	}
+
+	carol.leg.Ticket, carol.leg.KeepsTicket, carol.words = frames[1].Talk.View.Ticket, true, nil
+	carol.connect(3)
+	carol.answer()
+	carol.cluster.wait(5 * time.Second)
+	if state := alice.state("carol"); state != invitation.MemberConnected {
+		t.Errorf("after her move carol is %v", state)
+	}
+}
+
+func TestANewLoginGetsNoTicketOfAGuest(t *testing.T) {
+	_, carol := settleAdd(t)
+	carol.report()
+	carol.cluster.wait(time.Second)
+	carol.stamp, carol.got = 0, nil
+	carol.connect(2)
+	if v := carol.view(); v.Ticket != "" {
+		t.Errorf("the new login has got %+v", v)
 	}
 }
 

@@ -1,6 +1,7 @@
 package call
 
 import (
+	"slices"
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
@@ -136,6 +137,13 @@ func (s *Step) silence(conn uint64) time.Duration {
 }
 
 func (s *Step) show(conn uint64, v *invitation.LegView) { s.toDevice(conn, &invitation.Talk{View: v}) }
+
+// showFirst is like show, but puts the view before all other messages of this step, except for a Welcome.
+func (s *Step) showFirst(conn uint64, v *invitation.LegView) {
+	isWelcome := func(e home.Effect) bool { return e.ToDevice != nil && e.ToDevice.Welcome != nil }
+	view := home.Effect{Conn: conn, ToDevice: &invitation.Down{Talk: &invitation.Talk{View: v}}}
+	s.Out = slices.Insert(s.Out, slices.IndexFunc(s.Out, isWelcome)+1, view)
+}
 
 func (s *Step) send(e *Envelope) { s.Effects = append(s.Effects, Effect{Envelope: e}) }
 
