@@ -30,9 +30,10 @@ func (h *Host) LogOut(ctx context.Context, d facts.Device, conn uint64) error {
 	return err
 }
 
-// logOut does both parts for one message, so that the device cannot answer a call between them.
+// logOut does both parts for one message, so that the device cannot answer a call between them. Neither
+// part applies to a later connection.
 func (a *sessionActor) logOut(c *engine.Context, m logOut) {
-	if a.calls != nil {
+	if a.calls != nil && a.machine.Conn() == m.conn {
 		a.step(c.Now(), nil, leaveCalls{}, false)
 	}
 	a.handle(c, &deviceInput{m.conn, invitation.Up{Logout: true}})

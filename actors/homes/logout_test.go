@@ -90,6 +90,37 @@ func logOutDuringAnswer(t *testing.T, reportIsFirst bool) {
 	}
 }
 
+// The back end has looked up the device's connection just before the device has logged in again.
+func TestLogOutSparesTheCallOfALaterLogin(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorldWithCalls(t)
+		defer w.end()
+		n, incoming := w.nodes[0], make(chan *client.Call, 1)
+		earlier := &lateAnswer{node: n}
+		bob, err := client.Dial(t.Context(), earlier, client.Options{User: "bob", Device: "b"})
+		must(t, err)
+		sleep(time.Second)
+		must(t, bob.Close())
+
+		bob, err = client.Dial(t.Context(), n, client.Options{
+			User: "bob", Device: "b", OnCall: func(c *client.Call) { incoming <- c },
+		})
+		must(t, err)
+		alice := n.phone("alice", "a")
+		defer closeAll(t, alice, &phone{Client: bob})
+		out, err := alice.Call(t.Context(), "bob", client.CallOptions{})
+		must(t, err)
+		must(t, (<-incoming).Accept(t.Context(), ""))
+		sleep(time.Second)
+
+		must(t, n.host.LogOut(t.Context(), earlier.device, earlier.number))
+		sleep(time.Second)
+		if out.State() != client.CallActive || !bob.Connected() {
+			t.Errorf("the call is %v, and bob is connected: %t", out.State(), bob.Connected())
+		}
+	})
+}
+
 func TestLogOutOfADeviceWithoutAHome(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorldWithCalls(t)
