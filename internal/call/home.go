@@ -178,7 +178,7 @@ func (h *Home) admit(s *Step, known *leg, r *invitation.Leg) *leg {
 		why = invitation.NotJoinable
 	case joins && !allowJoin(s):
 		why = invitation.SendRate
-	case joins && h.acceptsAdd(r.Group):
+	case joins && h.acceptsAdd(s.Now, r.Group):
 		why = invitation.NoSuchCall
 	case known == nil:
 		return h.open(s, r)

@@ -90,10 +90,12 @@ func (h *Home) joinHere(s *Step, known *leg, r *invitation.Leg) (*leg, invitatio
 
 // acceptsAdd reports whether the device is about to enter a group by a confirmed accept. It must not join that group
 // meanwhile: the accepted leg would take the seat from the joined one, and the device would give up both.
-func (h *Home) acceptsAdd(g *invitation.LegGroup) bool {
+func (h *Home) acceptsAdd(now Time, g *invitation.LegGroup) bool {
+	stillReports := now < h.session.ConnectedAt.Add(settleTime) // on a new connection the join can overtake the leg
 	return g != nil && slices.ContainsFunc(h.legs, func(l *leg) bool {
 		isGuest := l.group != nil && l.group.cameAsGuest && l.group.ID == g.ID
-		isEntering := !l.own.answered() && !l.stage.over() && l.link.awayAt == 0
+		hasLeg := l.link.awayAt == 0 || stillReports
+		isEntering := hasLeg && !l.own.answered() && !l.stage.over()
 		return isGuest && isEntering
 	})
 }

@@ -154,22 +154,45 @@ func TestANewLoginGetsNoTicketOfAGuest(t *testing.T) {
 }
 
 func TestAJoinDoesNotDisplaceAnAcceptOfTheSameDevice(t *testing.T) {
-	alice, carol := settleAdd(t)
-	carol.report()
-	carol.got = nil
-	carol.say(invitation.Talk{Leg: &invitation.Leg{
-		ID: callID, LegID: carol.leg.LegID + 1, Side: invitation.Caller, Peer: "alice",
-		Joinable: true, Replaces: 1, Group: carol.leg.Group,
-	}})
-	if v := carol.view(); v.ID != callID || v.JoinError != invitation.NoSuchCall {
-		t.Errorf("the join is not refused at once: %+v", v)
-	}
+	for name, reconnects := range map[string]bool{"on one connection": false, "as the first report of a new one": true} {
+		t.Run(name, func(t *testing.T) {
+			alice, carol := settleAdd(t)
+			carol.report()
+			if reconnects {
+				carol.disconnect()
+				carol.connect(2)
+			}
+			if v := joinWithAnotherLeg(carol); v.ID != callID || v.JoinError != invitation.NoSuchCall {
+				t.Errorf("the join is not refused at once: %+v", v)
+			}
 
-	carol.answer()
-	carol.cluster.wait(5 * time.Second)
-	if state := alice.state("carol"); state != invitation.MemberConnected {
-		t.Errorf("after her accept carol is %v", state)
+			carol.answer()
+			carol.cluster.wait(5 * time.Second)
+			if state := alice.state("carol"); state != invitation.MemberConnected {
+				t.Errorf("after her accept carol is %v", state)
+			}
+		})
 	}
+}
+
+func TestADeviceThatHasGivenUpItsAcceptWhileAwayCanJoin(t *testing.T) {
+	_, carol := settleAdd(t)
+	carol.report()
+	carol.disconnect()
+	carol.connect(2)
+	carol.cluster.wait(5 * time.Second)
+	if v := joinWithAnotherLeg(carol); v.JoinError != "" {
+		t.Errorf("the join is refused: %+v", v)
+	}
+}
+
+func joinWithAnotherLeg(d *device) invitation.LegView {
+	d.got = nil
+	d.say(invitation.Talk{Leg: &invitation.Leg{
+		ID: callID, LegID: d.leg.LegID + 1, Side: invitation.Caller, Peer: "alice",
+		Joinable: true, Replaces: 1, Group: d.leg.Group,
+	}})
+	return d.view()
 }
 
 func TestAGuestWhoHasMovedAndHungUpCannotUseTheInvitationAgain(t *testing.T) {
