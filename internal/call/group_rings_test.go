@@ -35,20 +35,20 @@ func leaveRingBehind(t *testing.T) (alice, bob, carol *device) {
 	return alice, bob, carol
 }
 
-func TestARingStopsAlthoughTheLastHangUpsAreLostOnce(t *testing.T) {
+func TestARingStopsAlthoughTheLastHangUpsAreLostForAWhile(t *testing.T) {
 	alice, bob, carol := leaveRingBehind(t)
 	c, canceled := alice.cluster, false
 	alice.node.CancelRing = func(id invitation.ID) { canceled = id == transferID }
 	c.lose = func(e *call.Envelope) bool { return e.To.Device.User == "alice" }
 	bob.hangUp()
 	carol.hangUp()
-	c.wait(500 * time.Millisecond)
+	c.wait(2 * time.Second)
 	if canceled {
 		t.Fatal("the ring has stopped without a message")
 	}
 
 	c.lose = nil
-	c.wait(500 * time.Millisecond)
+	c.wait(2 * time.Second)
 	if !canceled {
 		t.Error("dave still rings for a call that is over")
 	}
