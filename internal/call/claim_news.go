@@ -36,9 +36,20 @@ func (l *leg) noteNews(c *Claim) {
 		p := l.member(m.User)
 		return p == nil || !p.seatKept()
 	}
-	if !l.anyPeer((*peer).heard) && slices.ContainsFunc(c.Group.Members, unexpected) {
-		l.lacksMembers = true
+	if l.anyPeer((*peer).heard) || !slices.ContainsFunc(c.Group.Members, unexpected) {
+		return
 	}
+	isNewcomer := func(m ticket.Member) bool {
+		p := l.member(m.User)
+		return unexpected(m) && (p == nil || p.status == ticket.Invited || m.Stay > p.Stay)
+	}
+	l.lacksMembers, l.lacksNewcomer = true, slices.ContainsFunc(c.Group.Members, isNewcomer)
+}
+
+// bothCameEnded reports whether this leg and the sender's leg had already ended when their devices reported them. The
+// sender then knows only its ticket, too, so its roster says nothing about a newcomer in the claim.
+func (l *leg) bothCameEnded(in *Sync) bool {
+	return l.stage.over() && l.own.Source == Guessed && in.End != nil && in.Own.Source == Guessed
 }
 
 // noteClosed notes an answer that a home has reported the end of the call.

@@ -17,6 +17,8 @@ type leg struct {
 	stage stage
 	// lacksMembers is set while only the directory has said that the call has further members; see claim_news.go.
 	lacksMembers bool
+	// lacksNewcomer says that one of those members has entered since the leg's ticket.
+	lacksNewcomer bool
 
 	own seat
 	// peers are the other seats, and a call of two has at least one. While the invitation rings, a caller has an entry

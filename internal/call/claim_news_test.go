@@ -1,0 +1,47 @@
+package call_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// Alice and bob have left a call to carol and dave. Both have missed the last view of their legs, so they repeat their
+// hang-ups to homes that have forgotten the call. Their tickets are from before carol and dave came.
+func TestTwoLateHangUpsDoNotEndACallThatGoesOn(t *testing.T) {
+	for _, pause := range []time.Duration{0, time.Second, 4 * time.Second} {
+		t.Run(pause.String(), func(t *testing.T) {
+			c := newCluster(t)
+			c.groups = true
+			alice, bob := c.online("alice", "phone", 0), c.online("bob", "phone", 1)
+			carol, dave := c.online("carol", "phone", 2), c.online("dave", "phone", 2)
+			alice.resumeGroup("alice", 0, bob, carol, dave)
+			bob.resumeGroup("alice", 0, alice, carol, dave)
+			carol.resumeGroup("alice", 0, alice, bob, dave)
+			dave.resumeGroup("alice", 0, alice, bob, carol)
+			c.wait(10 * time.Second)
+			alice.hangUp()
+			bob.hangUp()
+			c.wait(10 * time.Second)
+
+			alice.resumeGroup("alice", 20*time.Second, bob)
+			c.wait(pause)
+			bob.resumeGroup("alice", 20*time.Second, alice)
+			c.wait(2 * grace)
+			if len(c.events) > 0 {
+				t.Fatalf("the call goes on, but has the event %+v", c.events[0])
+			}
+			if !alice.view().Settled || !bob.view().Settled || carol.state("dave") != invitation.MemberConnected {
+				t.Errorf("alice has %+v, bob has %+v, and carol has %+v", alice.view(), bob.view(), carol.view())
+			}
+
+			carol.hangUp()
+			dave.hangUp()
+			c.wait(10 * time.Second)
+			if len(c.events) != 1 {
+				t.Errorf("the end of the call has the events %+v, want one", c.events)
+			}
+		})
+	}
+}
