@@ -53,6 +53,9 @@ type claiming struct {
 	askedAt Time // when the leg has asked for the claim; see unclaimed and askForNews
 	taken   bool // the directory has answered with a claim
 	closed  bool // the directory has answered that the call is over; see givenUpAt
+
+	askAgainAt Time // when a leg that withholds the call's end asks a second time; 0: it does not withhold it
+	askedAgain bool
 }
 
 // renewClaim sends the claim of the leg's call if that is due.
@@ -166,6 +169,7 @@ func (h *Home) receiveClaim(s *Step, c *Claim) {
 		}
 	case !c.Rejects:
 		l.noteClosed(c)
+		l.group.claiming.noteSecondAnswer()
 		if c.grants(user, own) {
 			l.stopWaiting(s)
 		}

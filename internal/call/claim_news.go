@@ -14,6 +14,9 @@ import (
 // The claim also shows that the call is over, if all members were lost and their homes have forgotten it.
 //
 // The leg needs no wait for the answer, because a home that has heard nobody delays its events by eventDelay.
+//
+// Two such legs that have both ended learn nothing from each other, and the claim may be from homes that are lost. So
+// they withhold the event of the call's end until that claim would have expired, and ask again.
 
 // askForNews asks for the claim once, if the leg has heard no other home. The question must precede the leg's own
 // claim, which replaces the roster in the directory.
@@ -23,7 +26,52 @@ func (l *leg) askForNews(s *Step) {
 		return
 	}
 	g.claiming.askedAt = s.Now
-	l.sendToFirstUsers(s, &Claim{Group: &ticket.Group{Charter: g.Charter}})
+	l.askForClaim(s)
+}
+
+func (l *leg) askForClaim(s *Step) {
+	l.sendToFirstUsers(s, &Claim{Group: &ticket.Group{Charter: l.group.Charter}})
+}
+
+// noteRosterFrom lets the roster of another home replace the claim's news, unless both legs know only their tickets.
+func (l *leg) noteRosterFrom(s *Step, p *peer, in *Sync) {
+	c := &l.group.claiming
+	senderCameEnded := in.End != nil && in.Own.Source == Guessed
+	switch {
+	case !l.lacksMembers:
+	case !l.cameEnded() || !senderCameEnded:
+		l.lacksMembers, c.askAgainAt = false, 0
+	case c.askAgainAt == 0 && !c.askedAgain:
+		c.askAgainAt = s.Now.Add(claimTime)
+		if !l.before(p) { // so that only one of the two homes emits the event
+			c.askAgainAt = c.askAgainAt.Add(eventDelay)
+		}
+	}
+}
+
+// withholdsEnd reports whether the leg has yet to learn if it owes the event of the call's end.
+func (l *leg) withholdsEnd() bool { return l.group != nil && l.group.claiming.askAgainAt != 0 }
+
+// secondAnswerBy returns until when the leg waits for the answer to its second question; 0: it does not wait.
+func (c *claiming) secondAnswerBy() Time { return after(c.askAgainAt, matchTime) }
+
+// askAgain asks for the claim a second time. Without an answer nobody has renewed or closed it, so the call is over.
+func (l *leg) askAgain(s *Step) {
+	switch c := &l.group.claiming; {
+	case !s.reached(c.askAgainAt):
+	case !c.askedAgain:
+		c.askAgainAt, c.askedAgain = s.Now, true
+		l.askForClaim(s)
+	case s.reached(c.secondAnswerBy()):
+		l.lacksMembers, c.askAgainAt = false, 0
+	}
+}
+
+// noteSecondAnswer leaves the event of the call's end to the homes that have renewed or closed the claim.
+func (c *claiming) noteSecondAnswer() {
+	if c.askedAgain {
+		c.askAgainAt = 0
+	}
 }
 
 // noteNews notes whether a claim seats a user whom this leg does not expect in the call. The leg does not merge the
@@ -36,20 +84,9 @@ func (l *leg) noteNews(c *Claim) {
 		p := l.member(m.User)
 		return p == nil || !p.seatKept()
 	}
-	if l.anyPeer((*peer).heard) || !slices.ContainsFunc(c.Group.Members, unexpected) {
-		return
+	if !l.anyPeer((*peer).heard) && slices.ContainsFunc(c.Group.Members, unexpected) {
+		l.lacksMembers = true
 	}
-	isNewcomer := func(m ticket.Member) bool {
-		p := l.member(m.User)
-		return unexpected(m) && (p == nil || p.status == ticket.Invited || m.Stay > p.Stay)
-	}
-	l.lacksMembers, l.lacksNewcomer = true, slices.ContainsFunc(c.Group.Members, isNewcomer)
-}
-
-// bothCameEnded reports whether this leg and the sender's leg had already ended when their devices reported them. The
-// sender then knows only its ticket, too, so its roster says nothing about a newcomer in the claim.
-func (l *leg) bothCameEnded(in *Sync) bool {
-	return l.stage.over() && l.own.Source == Guessed && in.End != nil && in.Own.Source == Guessed
 }
 
 // noteClosed notes an answer that a home has reported the end of the call.

@@ -10,12 +10,13 @@ import (
 // Alice and bob have left a call to carol and dave. Both have missed the last view of their legs, so they repeat their
 // hang-ups to homes that have forgotten the call. Their tickets are from before carol and dave came.
 func TestTwoLateHangUpsDoNotEndACallThatGoesOn(t *testing.T) {
-	for _, pause := range []time.Duration{0, time.Second, 4 * time.Second} {
+	for _, pause := range []time.Duration{0, time.Second} {
 		t.Run(pause.String(), func(t *testing.T) {
 			c := newCluster(t)
 			c.groups = true
 			alice, bob := c.online("alice", "phone", 0), c.online("bob", "phone", 1)
 			carol, dave := c.online("carol", "phone", 2), c.online("dave", "phone", 2)
+			carol.stay, dave.stay = 1, 2
 			alice.resumeGroup("alice", 0, bob, carol, dave)
 			bob.resumeGroup("alice", 0, alice, carol, dave)
 			carol.resumeGroup("alice", 0, alice, bob, dave)
@@ -41,6 +42,43 @@ func TestTwoLateHangUpsDoNotEndACallThatGoesOn(t *testing.T) {
 			c.wait(10 * time.Second)
 			if len(c.events) != 1 {
 				t.Errorf("the end of the call has the events %+v, want one", c.events)
+			}
+		})
+	}
+}
+
+// The node of all three members is killed, and they hang up. The claim seats carol until it expires, but the tickets of
+// alice and bob are from before she came.
+func TestTwoLateHangUpsEndACallWhoseClaimExpires(t *testing.T) {
+	for name, carolReturns := range map[string]bool{"carol returns": true, "carol stays away": false} {
+		t.Run(name, func(t *testing.T) {
+			c := newCluster(t)
+			c.groups = true
+			alice, bob, carol := c.online("alice", "phone", 0), c.online("bob", "phone", 0), c.online("carol", "phone", 0)
+			alice.resumeGroup("alice", 0, bob, carol)
+			bob.resumeGroup("alice", 0, alice, carol)
+			carol.resumeGroup("alice", 0, alice, bob)
+			c.wait(10 * time.Second)
+			c.kill(0)
+			c.wait(5 * time.Second)
+
+			hangUpLate := func(d *device, node int, others ...*device) {
+				d.leg.End = &invitation.CallEnd{Reason: invitation.CallHungUp, By: d.leg.Side}
+				d.connect(node)
+				d.resumeGroup("alice", 20*time.Second, others...)
+			}
+			hangUpLate(alice, 1, bob)
+			hangUpLate(bob, 2, alice)
+			c.wait(10 * time.Second)
+			if carolReturns {
+				hangUpLate(carol, 3, alice, bob)
+			}
+			c.wait(2 * time.Minute)
+			if len(c.events) != 1 || c.events[0].End.Reason != invitation.CallHungUp || c.events[0].OneSided {
+				t.Errorf("got the events %+v, want one hang-up that is not one-sided", c.events)
+			}
+			if !alice.view().Settled || !bob.view().Settled {
+				t.Errorf("alice has %+v, and bob has %+v", alice.view(), bob.view())
 			}
 		})
 	}

@@ -276,6 +276,8 @@ func (c *cluster) wantNoState() {
 
 // device is a scripted device with one leg.
 type device struct {
+	stay uint64 // in the tickets of resumeGroup
+
 	facts.Device
 
 	cluster     *cluster

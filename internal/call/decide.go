@@ -328,7 +328,7 @@ func (l *leg) settled(s *Step) bool {
 		return false
 	case !l.own.answered() && l.finale.end.Reason == invitation.CallNotAccepted:
 		return true // the other side learns the end from the invitation
-	case l.awaitsOutcome(), s.Now < l.mayArriveUntil(), l.awaitsRings():
+	case l.awaitsOutcome(), s.Now < l.mayArriveUntil(), l.awaitsRings(), l.withholdsEnd():
 		return false
 	case l.anyPeer(func(p *peer) bool { return l.mustTellInviter(s.Now, p) }):
 		return false

@@ -56,7 +56,7 @@ func (d *device) resumeGroup(caller invitation.User, age time.Duration, others .
 	group := &ticket.Group{Charter: ticket.Charter{ID: callID, Caller: caller, Callee: "bob"}}
 	d.leg.Group = &invitation.LegGroup{ID: callID}
 	for _, m := range append([]*device{d}, others...) {
-		seat := ticket.Member{User: m.User, Device: m.Name, LegID: m.leg.LegID, Status: ticket.Seated}
+		seat := ticket.Member{User: m.User, Device: m.Name, Stay: m.stay, LegID: m.leg.LegID, Status: ticket.Seated}
 		group.Members = append(group.Members, seat)
 		d.leg.Group.Users = append(d.leg.Group.Users, m.User)
 	}

@@ -17,8 +17,6 @@ type leg struct {
 	stage stage
 	// lacksMembers is set while only the directory has said that the call has further members; see claim_news.go.
 	lacksMembers bool
-	// lacksNewcomer says that one of those members has entered since the leg's ticket.
-	lacksNewcomer bool
 
 	own seat
 	// peers are the other seats, and a call of two has at least one. While the invitation rings, a caller has an entry
@@ -196,6 +194,7 @@ func (l *leg) advanceCall(s *Step) {
 			return
 		}
 		l.advanceGroup(s)
+		l.askAgain(s)
 	}
 	l.excuseLag(s)
 	l.decide(s)

@@ -130,7 +130,7 @@ func (l *leg) merge(s *Step, p *peer, e *Envelope) {
 		p.planReply(s.Now, ordinary)
 	}
 	if l.group != nil {
-		l.lacksMembers = l.lacksMembers && l.lacksNewcomer && l.bothCameEnded(in)
+		l.noteRosterFrom(s, p, in)
 		l.mergeRoster(s, p, in)
 	}
 }
