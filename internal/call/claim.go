@@ -56,6 +56,7 @@ type claiming struct {
 
 	askAgainAt Time // when a leg that withholds the call's end asks a second time; 0: it does not withhold it
 	askedAgain bool
+	releasedAt Time // when the leg has stopped withholding the end
 }
 
 // renewClaim sends the claim of the leg's call if that is due.

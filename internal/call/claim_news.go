@@ -34,26 +34,37 @@ func (l *leg) askForClaim(s *Step) {
 }
 
 // noteRosterFrom lets the roster of another home replace the claim's news, unless both legs know only their tickets.
-func (l *leg) noteRosterFrom(s *Step, p *peer, in *Sync) {
+func (l *leg) noteRosterFrom(now Time, p *peer, in *Sync) {
 	c := &l.group.claiming
 	senderCameEnded := in.End != nil && in.Own.Source == Guessed
 	switch {
 	case !l.lacksMembers:
 	case !l.cameEnded() || !senderCameEnded:
-		l.lacksMembers, c.askAgainAt = false, 0
+		l.forgetNews(now)
 	case c.askAgainAt == 0 && !c.askedAgain:
-		c.askAgainAt = s.Now.Add(claimTime)
+		c.askAgainAt = now.Add(claimTime)
 		if !l.before(p) { // so that only one of the two homes emits the event
 			c.askAgainAt = c.askAgainAt.Add(eventDelay)
 		}
 	}
 }
 
-// withholdsEnd reports whether the leg has yet to learn if it owes the event of the call's end.
-func (l *leg) withholdsEnd() bool { return l.group != nil && l.group.claiming.askAgainAt != 0 }
+// forgetNews lets the leg's own roster decide again whether the call is over.
+func (l *leg) forgetNews(now Time) {
+	l.lacksMembers = false
+	if c := &l.group.claiming; c.askAgainAt != 0 {
+		c.askAgainAt, c.releasedAt = 0, now
+	}
+}
 
-// secondAnswerBy returns until when the leg waits for the answer to its second question; 0: it does not wait.
-func (c *claiming) secondAnswerBy() Time { return after(c.askAgainAt, matchTime) }
+// withholdsEndUntil returns until when the leg withholds the event of the call's end, or has withheld it; 0: never.
+func (l *leg) withholdsEndUntil() Time {
+	if l.group == nil {
+		return 0
+	}
+	c := &l.group.claiming
+	return max(after(c.askAgainAt, matchTime), c.releasedAt)
+}
 
 // askAgain asks for the claim a second time. Without an answer nobody has renewed or closed it, so the call is over.
 func (l *leg) askAgain(s *Step) {
@@ -62,8 +73,8 @@ func (l *leg) askAgain(s *Step) {
 	case !c.askedAgain:
 		c.askAgainAt, c.askedAgain = s.Now, true
 		l.askForClaim(s)
-	case s.reached(c.secondAnswerBy()):
-		l.lacksMembers, c.askAgainAt = false, 0
+	case s.reached(l.withholdsEndUntil()):
+		l.forgetNews(s.Now)
 	}
 }
 

@@ -50,10 +50,18 @@ func TestTwoLateHangUpsDoNotEndACallThatGoesOn(t *testing.T) {
 // The node of all three members is killed, and they hang up. The claim seats carol until it expires, but the tickets of
 // alice and bob are from before she came.
 func TestTwoLateHangUpsEndACallWhoseClaimExpires(t *testing.T) {
-	for name, carolReturns := range map[string]bool{"carol returns": true, "carol stays away": false} {
+	for name, test := range map[string]struct {
+		linger                time.Duration
+		returns, hangsUpFirst bool // carol
+	}{
+		"carol stays away":             {linger: 5 * time.Minute},
+		"the linger is short":          {linger: 10 * time.Second},
+		"carol returns with a hang-up": {linger: 5 * time.Minute, returns: true, hangsUpFirst: true},
+		"carol returns, and is told":   {linger: 5 * time.Minute, returns: true},
+	} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t)
-			c.groups = true
+			c.groups, c.config.Linger = true, test.linger
 			alice, bob, carol := c.online("alice", "phone", 0), c.online("bob", "phone", 0), c.online("carol", "phone", 0)
 			alice.resumeGroup("alice", 0, bob, carol)
 			bob.resumeGroup("alice", 0, alice, carol)
@@ -70,8 +78,13 @@ func TestTwoLateHangUpsEndACallWhoseClaimExpires(t *testing.T) {
 			hangUpLate(alice, 1, bob)
 			hangUpLate(bob, 2, alice)
 			c.wait(10 * time.Second)
-			if carolReturns {
+			if test.hangsUpFirst {
 				hangUpLate(carol, 3, alice, bob)
+			} else if test.returns {
+				carol.connect(3)
+				carol.resumeGroup("alice", 20*time.Second, alice, bob)
+				c.wait(time.Second)
+				carol.acknowledge()
 			}
 			c.wait(2 * time.Minute)
 			if len(c.events) != 1 || c.events[0].End.Reason != invitation.CallHungUp || c.events[0].OneSided {

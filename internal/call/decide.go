@@ -297,7 +297,7 @@ func (l *leg) forgetAt(s *Step) Time {
 	if l.outlivesHomes() {
 		return l.finale.at.Add(s.Config.Linger + s.Config.MaxAbsence)
 	}
-	return after(l.finale.at, s.Config.Linger)
+	return max(after(l.finale.at, s.Config.Linger), after(l.withholdsEndUntil(), settleTime))
 }
 
 // awaitsLostUntil returns until when a leg that has ended waits for the users who were lost before. Their devices may
@@ -328,7 +328,7 @@ func (l *leg) settled(s *Step) bool {
 		return false
 	case !l.own.answered() && l.finale.end.Reason == invitation.CallNotAccepted:
 		return true // the other side learns the end from the invitation
-	case l.awaitsOutcome(), s.Now < l.mayArriveUntil(), l.awaitsRings(), l.withholdsEnd():
+	case l.awaitsOutcome(), s.Now < l.mayArriveUntil(), l.awaitsRings(), s.Now < l.withholdsEndUntil():
 		return false
 	case l.anyPeer(func(p *peer) bool { return l.mustTellInviter(s.Now, p) }):
 		return false

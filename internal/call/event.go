@@ -120,7 +120,7 @@ func (l *leg) eventAt(now Time) Time {
 // overAt returns when the home has learned that the call is over. That is later than the leg's end if the others had
 // gone on at first.
 func (l *leg) overAt() Time {
-	at := l.finale.at
+	at := max(l.finale.at, l.withholdsEndUntil())
 	for i := range l.peers {
 		if p := &l.peers[i]; p != l.last() || l.finale.wentOn {
 			at = max(at, p.goneAt)

@@ -307,7 +307,7 @@ func (l *leg) groupDeadlines(s *Step, consider func(...Time)) {
 	consider(g.notifyAt, g.listAt, l.entryFailsAt(s), l.looksForOthersUntil(), l.consentAt(), g.claiming.renewAt)
 	consider(l.awaitsLostUntil(s), g.claiming.waitUntil, l.awakeAt())
 	consider(g.succession.tellAt, g.rollCallAt, l.givenUpAt(), l.mayArriveUntil())
-	consider(g.claiming.askAgainAt, g.claiming.secondAnswerBy())
+	consider(g.claiming.askAgainAt, l.withholdsEndUntil())
 	for _, guest := range g.succession.guests {
 		consider(guest.until)
 	}

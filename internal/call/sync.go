@@ -130,7 +130,7 @@ func (l *leg) merge(s *Step, p *peer, e *Envelope) {
 		p.planReply(s.Now, ordinary)
 	}
 	if l.group != nil {
-		l.noteRosterFrom(s, p, in)
+		l.noteRosterFrom(s.Now, p, in)
 		l.mergeRoster(s, p, in)
 	}
 }
