@@ -30,8 +30,8 @@ func (h *Host) LogOut(ctx context.Context, d facts.Device, conn uint64) error {
 	return err
 }
 
-// logOut does both parts for one message, so that the device cannot answer a call between them. Neither
-// part applies to a later connection.
+// logOut ends the calls and the login in one turn, so that the device cannot answer a call in between. It does nothing
+// if the device has a later connection.
 func (a *sessionActor) logOut(c *engine.Context, m logOut) {
 	if a.calls != nil && a.machine.Conn() == m.conn {
 		a.step(c.Now(), nil, leaveCalls{}, false)

@@ -77,7 +77,7 @@ func logOutDuringAnswer(t *testing.T, reportIsFirst bool) {
 
 	start, want := time.Now(), time.Duration(0)
 	if !reportIsFirst {
-		want = 5 * time.Second // alice's home waits for the leg that has accepted, which may be a later one
+		want = 5 * time.Second // alice's home waits for bob's device to report its answer
 	}
 	end, err := out.Ended(t.Context())
 	must(t, err)

@@ -33,7 +33,8 @@ func (l *leg) askForClaim(s *Step) {
 	l.sendToFirstUsers(s, &Claim{Group: &ticket.Group{Charter: l.group.Charter}})
 }
 
-// noteRosterFrom lets the roster of another home replace the claim's news, unless both legs know only their tickets.
+// noteRosterFrom handles the roster of another home, which is normally newer than the claim. If both legs came to their
+// homes with their ends, that roster is only from a ticket. The leg then plans its second question.
 func (l *leg) noteRosterFrom(now Time, p *peer, in *Sync) {
 	c := &l.group.claiming
 	senderCameEnded := in.End != nil && in.Own.Source == Guessed

@@ -57,7 +57,7 @@ func TestTwoLateHangUpsEndACallWhoseClaimExpires(t *testing.T) {
 		"carol stays away":             {linger: 5 * time.Minute},
 		"the linger is short":          {linger: 10 * time.Second},
 		"carol returns with a hang-up": {linger: 5 * time.Minute, returns: true, hangsUpFirst: true},
-		"carol returns, and is told":   {linger: 5 * time.Minute, returns: true},
+		"carol returns without one":    {linger: 5 * time.Minute, returns: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t)

@@ -276,8 +276,6 @@ func (c *cluster) wantNoState() {
 
 // device is a scripted device with one leg.
 type device struct {
-	stay uint64 // in the tickets of resumeGroup
-
 	facts.Device
 
 	cluster     *cluster
@@ -288,6 +286,7 @@ type device struct {
 	got         []*invitation.Talk
 	frames      []*invitation.Down // of its present connection
 	words       []invitation.Word  // for its logins
+	stay        uint64             // in the tickets of resumeGroup
 }
 
 var callID = invitation.NewID("alice", "phone", "key")

@@ -164,8 +164,8 @@ func (l *leg) enterByInvitation(s *Step) {
 func (l *leg) showFirstTicket(s *Step) {
 	g, conn := l.group, l.home.session.Conn
 	isNewGuest := g.cameAsGuest && !g.accepted && !l.stage.over()
-	awaitsOutcome := l.stage == ringing && conn != 0 // the outcome does not wait for the device's report of the leg
-	hasLeg := l.link.awayAt == 0 || awaitsOutcome
+	mayGetOutcome := l.stage == ringing && conn != 0 // the outcome does not wait for the device's report of the leg
+	hasLeg := l.link.awayAt == 0 || mayGetOutcome
 	if !isNewGuest || !hasLeg || g.ticketConn == conn || s.Config.Keys == nil {
 		return
 	}

@@ -118,7 +118,7 @@ func (l *leg) eventAt(now Time) Time {
 }
 
 // overAt returns when the home has learned that the call is over. That is later than the leg's end if the others had
-// gone on at first.
+// gone on at first, or if the directory's claim had said so.
 func (l *leg) overAt() Time {
 	at := max(l.finale.at, l.withholdsEndUntil())
 	for i := range l.peers {

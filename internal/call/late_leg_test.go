@@ -113,10 +113,7 @@ func TestAGuestGetsItsFirstTicketOnEachConnection(t *testing.T) {
 	carol.connect(3)
 	c.lose = nil
 	carol.report()
-	c.wait(5 * time.Second)
-	if state := alice.state("carol"); state != invitation.MemberConnected {
-		t.Errorf("after her move carol is %v", state)
-	}
+	wantCarolConnected(t, alice, "after her move")
 }
 
 // Carol's first ticket and her outcome were lost with her connection. On the next one she learns that she is in the
@@ -136,10 +133,7 @@ func TestAGuestGetsItsFirstTicketBeforeTheRepeatedOutcome(t *testing.T) {
 	carol.leg.Ticket, carol.leg.KeepsTicket, carol.words = frames[1].Talk.View.Ticket, true, nil
 	carol.connect(3)
 	carol.answer()
-	carol.cluster.wait(5 * time.Second)
-	if state := alice.state("carol"); state != invitation.MemberConnected {
-		t.Errorf("after her move carol is %v", state)
-	}
+	wantCarolConnected(t, alice, "after her move")
 }
 
 func TestANewLoginGetsNoTicketOfAGuest(t *testing.T) {
@@ -167,15 +161,12 @@ func TestAJoinDoesNotDisplaceAnAcceptOfTheSameDevice(t *testing.T) {
 			}
 
 			carol.answer()
-			carol.cluster.wait(5 * time.Second)
-			if state := alice.state("carol"); state != invitation.MemberConnected {
-				t.Errorf("after her accept carol is %v", state)
-			}
+			wantCarolConnected(t, alice, "after her accept")
 		})
 	}
 }
 
-func TestADeviceThatHasGivenUpItsAcceptWhileAwayCanJoin(t *testing.T) {
+func TestAnUnreportedAcceptBarsAJoinOnlyJustAfterTheReconnect(t *testing.T) {
 	_, carol := settleAdd(t)
 	carol.report()
 	carol.disconnect()
@@ -183,6 +174,15 @@ func TestADeviceThatHasGivenUpItsAcceptWhileAwayCanJoin(t *testing.T) {
 	carol.cluster.wait(5 * time.Second)
 	if v := joinWithAnotherLeg(carol); v.JoinError != "" {
 		t.Errorf("the join is refused: %+v", v)
+	}
+}
+
+// wantCarolConnected waits 5 s, and checks that alice shows carol as connected.
+func wantCarolConnected(t *testing.T, alice *device, when string) {
+	t.Helper()
+	alice.cluster.wait(5 * time.Second)
+	if state := alice.state("carol"); state != invitation.MemberConnected {
+		t.Errorf("%s carol is %v", when, state)
 	}
 }
 
