@@ -166,7 +166,8 @@ func (l *leg) awaitsConfirmation(now Time, subject record.Key) bool {
 		return false
 	}
 	pending := func(p *peer) bool {
-		if p.status == ticket.Left && !p.heard() { // that user has left before this leg began
+		inTouch := p.heard() || p.sentAt != 0    // an answer of that user's home may be on its way
+		if p.status == ticket.Left && !inTouch { // that user has left before this leg began
 			return false
 		}
 		concerned := !l.former(p) || l.thereAtEnd(p) // at a time limit the members leave a moment apart
