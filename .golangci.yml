@@ -227,7 +227,7 @@ linters:
         path: _test\.go$
       # Programs that were written against an older version use what is deprecated by now.
       - linters: [staticcheck]
-        path: ^(compat/|internal/node/embed_test\.go)
+        path: ^internal/node/embed_test\.go
         text: SA1019
       # A test names what it asserts; a doc comment on it would say that again.
       - linters: [revive]

@@ -69,7 +69,6 @@ race: ## Run the tests of concurrent packages with the race detector (FULL=1: th
 lint: ## go vet, golangci-lint and buf's rules for the messages
 	go vet ./...
 	scripts/tool golangci-lint run
-	cd compat && $$(../scripts/tool -path golangci-lint) run
 	cd tools/beside && $$(../../scripts/tool -path golangci-lint) run
 	cd push/check && $$(../../scripts/tool -path golangci-lint) run
 	scripts/tool buf lint messages
@@ -259,14 +258,9 @@ stories: ## Judge the whole product in 2,000 random stories (minutes); STORYFLAG
 	go test -c -o bin/stories.test ./internal/verify/stories
 	@TEST_FULL=1 bin/stories.test -test.run '^TestStories$$' -stories.count 2000 $(STORYFLAGS)
 
-# The tests in internal/verify/fleet that belong to `make compat`.
-COMPAT = TestOlder|TestReplaceCluster$$
-# The tests among them that concern only commits before the previous release.
-COMPAT_FULL = TestOlderLoadtestModes|TestOlderAppsStayOutOfGroups|TestOlderNodeIsRefused|TestReplaceCluster
-
 .PHONY: cluster-test
 cluster-test: ## Test clusters of real processes: restarts, partitions, bad peers, upgrades (FULL=1: for longer)
-	go test ./internal/verify/fleet -count=1 $(VERBOSE) -timeout 45m -skip '$(COMPAT)|TestUpgradeAndBack$$' -fleet.size $(if $(FULL),full,short)
+	go test ./internal/verify/fleet -count=1 $(VERBOSE) -timeout 45m -skip 'TestOlder|TestUpgradeAndBack$$' -fleet.size $(if $(FULL),full,short)
 
 .PHONY: network-test
 network-test: ## Test real nodes behind nginx and HAProxy in network namespaces (root; 20 minutes, or SCENARIO=drain)
@@ -274,16 +268,13 @@ network-test: ## Test real nodes behind nginx and HAProxy in network namespaces 
 		-fleet.network -fleet.commit '$(COMMIT)' $(NETWORKFLAGS)
 
 .PHONY: compat
-compat: sdk/js/node_modules/.package-lock.json ## Check that programs, settings, clients, tickets and stores of commit d28f956b work with this one (FULL=1: also of 049df3c5, e6f81b6a, 5032a43, 8a54bfb and 1337613)
-	cd compat && go vet ./... && go test -count=1 . $(if $(FULL),-full)
-	go test ./internal/call -run TestPromisedTickets
-	TEST_POSTGRES=1 go test ./internal/verify/fleet -count=1 $(VERBOSE) -timeout 1h -run '$(COMPAT)' \
-		$(if $(FULL),-fleet.size full,-fleet.size short -skip '$(COMPAT_FULL)')
+compat: sdk/js/node_modules/.package-lock.json ## Check the examples, SDKs, schemas, tickets, stores and nodes of the previous release with this commit (FULL=1: also its SDKs for phones)
+	go test ./internal/call -run TestPromised
+	TEST_POSTGRES=1 go test ./internal/verify/fleet -count=1 $(VERBOSE) -timeout 2h -run TestOlder -fleet.size $(if $(FULL),full,short)
 	$(MAKE) --no-print-directory upgrade-test
-	cd compat/sdks && go test -count=1 -timeout 30m . $(if $(FULL),-full -breaks)
 
 .PHONY: upgrade-test
-upgrade-test: ## Upgrade a cluster of commit d28f956b and roll it back, under load and with group calls (needs PostgreSQL; FULL=1: for longer)
+upgrade-test: ## Upgrade a cluster of the previous release and roll it back, under load and with group calls (needs PostgreSQL; FULL=1: for longer)
 	TEST_POSTGRES=1 go test ./internal/verify/fleet -count=1 $(VERBOSE) -timeout 30m -run 'TestUpgradeAndBack$$' -fleet.size $(if $(FULL),full,short)
 
 .PHONY: trace-demo
@@ -371,7 +362,7 @@ crowd-rollout: ## Replace all nodes under 100,000 calls of three minutes and 300
 crowd-upgrade: ## Replace the previous release's nodes under 5,000 such calls and 15,000 idle devices (FROM)
 	go run ./loadtest crowd --calls $(or $(CROWD),5000) --nodes 3 --memory-per-call 30 --concurrency 256 \
 		--idle $(or $(IDLE),15000) --call-length 3m --shutdown-timeout $(or $(STOP),10m) \
-		--first-commit $(or $(FROM),d28f956b) \
+		--first-commit $(or $(FROM),6d1b74f0) \
 		--set-up-time 30m --require-all --progress 15s --steps rest:1m,roll,rest:3m $(CROWDFLAGS)
 
 .PHONY: overload-smoke
@@ -492,7 +483,7 @@ bench: first-word ## Measure the first word, and compare CPU time and delay with
 	cd tools/beside && go run . --runs $(RUNS)
 
 .PHONY: first-word
-first-word: sdk/js/node_modules/.package-lock.json ## Measure the time from Accept until two browsers hear each other (needs Chromium; COMMIT=e6f81b6a compares)
+first-word: sdk/js/node_modules/.package-lock.json ## Measure the time from Accept until two browsers hear each other (needs Chromium; COMMIT=6d1b74f0 compares)
 	cd sdk/js && npm run --silent bench -- $(if $(COMMIT),--beside $(COMMIT))
 
 .PHONY: bench-smoke

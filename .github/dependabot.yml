@@ -3,7 +3,7 @@
 version: 2
 updates:
   - package-ecosystem: gomod
-    directories: [/, /compat, /deploy/test, /events/check, /push/check, /tools, /tools/beside]
+    directories: [/, /deploy/test, /events/check, /push/check, /tools, /tools/beside]
     schedule: {interval: monthly}
     cooldown: {default-days: 7}
     groups:
@@ -30,7 +30,7 @@ updates:
         update-types: [version-update:semver-major, version-update:semver-minor]
 
   - package-ecosystem: maven
-    directories: [/sdk/kotlin, "/sdk/kotlin/*", /examples/android, /compat/sdks/kotlin]
+    directories: [/sdk/kotlin, "/sdk/kotlin/*", /examples/android]
     schedule: {interval: monthly}
     cooldown: {default-days: 7}
     groups:

@@ -20,6 +20,6 @@ jobs:
     steps:
       - uses: actions/checkout@v6
         with:
-          fetch-depth: 0 # `make compat` builds earlier commits
+          fetch-depth: 0 # `make compat` builds the previous release
           persist-credentials: false
       - run: .github/debian/run bash .ci/run

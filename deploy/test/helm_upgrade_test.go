@@ -17,7 +17,7 @@ import (
 // This file upgrades releases of the chart on a real API server, which has no machines and no controllers.
 
 // previousRelease is the commit whose chart the first release of each test has.
-const previousRelease = "d28f956b"
+const previousRelease = "6d1b74f0"
 
 // upgrades has a sample for each value that the manual names. TestChartUpgradesCoverTheManual keeps the list complete.
 var upgrades = []string{
@@ -85,9 +85,6 @@ func TestChartUpgrades(t *testing.T) {
 				mustRun(t, cmd)
 			}
 			release("install", old, "")
-			if strings.Contains(values, "OnDelete") {
-				release("upgrade", chart, "") // docs/upgrading.md has this step
-			}
 			for _, next := range []string{values, "", values} {
 				release("upgrade", chart, next)
 			}

@@ -86,8 +86,7 @@ func startCluster(t *testing.T, config fleet.Config, names ...string) *testClust
 	t.Helper()
 	config.Binary, config.Seed = built(t).Path("node"), *seed
 	if *size == "short" {
-		// nodes of older commits lack --drain-spread
-		config.Args = append([]string{"--reconnect-spread", "1s"}, config.Args...)
+		config.Args = append([]string{"--drain-spread", "1s"}, config.Args...)
 	}
 	if *logs != "" {
 		config.Dir = filepath.Join(*logs, t.Name())

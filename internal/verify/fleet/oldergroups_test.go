@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
@@ -16,58 +15,19 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// TestOlderAppsStayOutOfGroups adds a phone of a commit without groups to a call.
-func TestOlderAppsStayOutOfGroups(t *testing.T) {
-	requireSize(t)
-	before, b := builtAt(t, fleet.BeforeGroups), startCluster(t, fleet.Config{}, "node")
-	ctx, target := within(t, limit), b.Nodes()[0].ClientURL()
-	must := func(err error) {
-		if t.Helper(); err != nil {
-			t.Fatal(err)
-		}
-	}
-	member := func(user invitation.User) *client.Client {
-		return testnode.Dial(t, &client.WebSocket{URLs: []string{target}}, client.Options{
-			User: user, Groups: true, OnCall: func(c *client.Call) { _ = c.Accept(ctx, "") },
-		})
-	}
-	member("bob")
-	talk, err := member("alice").Call(ctx, "bob", client.CallOptions{})
-	must(err)
-	_, err = talk.Answered(ctx)
-	must(err)
-
-	older := exec.CommandContext(ctx, before.Path("ringctl"), "phone", "--user", "carol", "--target", target)
-	var screen strings.Builder
-	older.Stdout = &screen
-	keys, err := older.StdinPipe()
-	must(cmp.Or(err, older.Start()))
-	answer, err := talk.Add(ctx, "carol", client.CallOptions{Timers: invitation.Timers{NoResponse: limit}})
-	must(cmp.Or(err, keys.Close(), older.Wait()))
-	if answer.Outcome != invitation.Refused || answer.Response != string(invitation.GroupsUnsupported) ||
-		strings.Contains(screen.String(), "alice calls") {
-		t.Errorf("the answer is %+v, and the older phone shows:\n%s", answer, &screen)
-	}
-}
-
 // TestOlderAppsAreTransferred lets a desk ask a doctor first, and then connect a patient. Only the desk has today's SDK.
 func TestOlderAppsAreTransferred(t *testing.T) {
-	forPromised(t, testOlderAppsAreTransferred, fleet.BeforeLeases, fleet.BeforeTransfers)
-}
-
-func testOlderAppsAreTransferred(t *testing.T, commit string) {
+	requireSize(t)
 	ctx, target := within(t, 5*time.Minute), startCluster(t, fleet.Config{}, "node").Nodes()[0].ClientURL()
 	must := func(err error) {
 		if t.Helper(); err != nil {
 			t.Fatal(err)
 		}
 	}
-	source, err := fleet.Source(ctx, commit)
-	must(err)
 	program, err := filepath.Abs("testdata/olderapps/main.go")
 	must(err)
 	apps := exec.CommandContext(ctx, "go", "run", program, target, "patient", "doctor")
-	apps.Dir, apps.Stderr = source, os.Stderr
+	apps.Dir, apps.Stderr = olderSource(t), os.Stderr
 	input, err := apps.StdinPipe()
 	must(err)
 	output, err := apps.StdoutPipe()

@@ -20,26 +20,18 @@ import (
 	"github.com/ringfleet/ringfleet/messages/apipb/apipbconnect"
 )
 
-// TestOlderStore lets a node of the promised commit create a store, uses it with a node of this commit, and then with
-// the older node again. At each step every node writes a registration, a do-not-disturb and a call, and must read what
-// all nodes have written so far. With PostgreSQL a second node of the previous release runs all the time. A cluster of
-// an earlier commit has one node, so it is stopped as a whole.
-//
-// If the commit has group calls, each node also records one, and every member's record must keep its talk time.
+// TestOlderStore lets a node of the previous release create a store, uses it with a node of this commit, and then with
+// the older node again. At each step every node writes a registration, a do-not-disturb, a call and a group call, and
+// must read what all nodes have written so far. With PostgreSQL a second node of the previous release runs all the time.
 func TestOlderStore(t *testing.T) {
-	forPromised(t, func(t *testing.T, commit string) {
-		nodes := 1
-		if commit == fleet.Promised {
-			nodes = 2
-		}
-		t.Run("SQLite", func(t *testing.T) { testOlderStore(t, commit, filepath.Join(t.TempDir(), "store.db"), 1) })
-		t.Run("PostgreSQL", func(t *testing.T) { testOlderStore(t, commit, testdb.StartPostgres(t).URL(), nodes) })
-	}, fleet.BeforeLeases, fleet.BeforeTransfers, fleet.BeforeGroups)
+	requireSize(t)
+	t.Run("SQLite", func(t *testing.T) { testOlderStore(t, filepath.Join(t.TempDir(), "store.db"), 1) })
+	t.Run("PostgreSQL", func(t *testing.T) { testOlderStore(t, testdb.StartPostgres(t).URL(), 2) })
 }
 
-func testOlderStore(t *testing.T, commit, location string, nodes int) {
-	older, newer := builtAt(t, commit).Path("node"), built(t).Path("node")
-	s := &sharedStore{mock: pushmock.Start(t), withGroups: hasGroups(commit)}
+func testOlderStore(t *testing.T, location string, nodes int) {
+	older, newer := builtOlder(t).Path("node"), built(t).Path("node")
+	s := &sharedStore{mock: pushmock.Start(t)}
 	s.testCluster = startCluster(t, fleet.Config{Args: append(storeArgs(s.mock, location),
 		"--api-address", "127.0.0.1:0", "--presence-rate", "1000", "--login-rate-per-user", "0",
 	)})
@@ -51,13 +43,6 @@ func testOlderStore(t *testing.T, commit, location string, nodes int) {
 		s.start(n, fleet.StartOptions{Binary: step.binary})
 		s.use(step.name)
 	}
-	want := s.reads
-	if commit == fleet.BeforeGroups { // only the upgraded node can mark calls
-		want = 2 * nodes
-	}
-	if s.marked != want {
-		t.Errorf("the nodes have marked %d calls as seen, want %d", s.marked, want)
-	}
 }
 
 // storeArgs returns the flags of nodes with a store, a history and pushes.
@@ -68,29 +53,22 @@ func storeArgs(mock *pushmock.Mock, location string) []string {
 // sharedStore is a cluster, and the users whom its store must have.
 type sharedStore struct {
 	*testCluster
-	mock   *pushmock.Mock
-	users  []invitation.User
-	reads  int // how often a node has read a user
-	marked int // how often a missed call was marked as seen
-
-	withGroups bool
-	members    []invitation.User // each was in one group call
+	mock    *pushmock.Mock
+	users   []invitation.User
+	members []invitation.User // each was in one group call
 }
 
 func (s *sharedStore) use(step string) {
 	s.Helper()
 	for _, n := range s.Nodes() {
 		s.write(n, invitation.User(step+"-"+n.Name()))
-		if s.withGroups {
-			s.writeGroup(n, step+"-"+n.Name())
-		}
+		s.writeGroup(n, step+"-"+n.Name())
 	}
 	for _, n := range s.Nodes() {
 		for _, user := range s.users {
 			s.eventually(fmt.Sprintf("%s: read %s at %s", step, user, n.Name()), func(ctx context.Context) error {
 				return s.read(ctx, n, user)
 			})
-			s.reads++
 		}
 		for _, user := range s.members {
 			s.eventually(fmt.Sprintf("%s: read %s at %s", step, user, n.Name()), func(ctx context.Context) error {
@@ -149,7 +127,7 @@ func (s *sharedStore) read(ctx context.Context, n *fleet.Node, user invitation.U
 	case len(registrations) != 1 || registrations[0].GetDevice() != "tablet" || registrations[0].GetApp() != pushmock.FCM:
 		return fmt.Errorf("the registrations are %v", registrations)
 	}
-	return s.markSeen(ctx, device)
+	return markSeen(ctx, device)
 }
 
 // writeGroup lets three users talk at a node.
@@ -185,14 +163,11 @@ func readGroup(ctx context.Context, n *fleet.Node, user invitation.User) error {
 	return nil
 }
 
-// markSeen marks a user's missed call as seen, if the device's node can do that.
-func (s *sharedStore) markSeen(ctx context.Context, device *client.Client) error {
+// markSeen marks a user's missed call as seen.
+func markSeen(ctx context.Context, device *client.Client) error {
 	calls, err := device.UnansweredCalls(ctx)
 	if err == nil {
 		err = device.MarkMissedCallsSeen(ctx, calls)
-	}
-	if errors.Is(err, errors.ErrUnsupported) {
-		return nil
 	}
 	if err != nil {
 		return err
@@ -200,6 +175,5 @@ func (s *sharedStore) markSeen(ctx context.Context, device *client.Client) error
 	if calls, err = device.UnansweredCalls(ctx); err != nil || len(calls) != 1 || !calls[0].Seen {
 		return errors.Join(err, fmt.Errorf("the missed calls are %+v", calls))
 	}
-	s.marked++
 	return nil
 }

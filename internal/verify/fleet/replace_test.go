@@ -55,43 +55,6 @@ func (b *balancer) lead(client net.Conn) {
 	_, _ = io.Copy(client, node) // likewise
 }
 
-// TestReplaceCluster: nodes of the first promised commit and of this one refuse each other, and log it. A new cluster
-// replaces the old one under load: the load balancer leads to the new nodes, and the old ones shut down. Invitations
-// continue to ring.
-func TestReplaceCluster(t *testing.T) {
-	full := requireSize(t)
-	older, newer := builtAt(t, promised).Path("node"), built(t).Path("node")
-	start := func(b *testCluster, name, binary string, hasty bool) *fleet.Node {
-		n, err := b.Add(within(t, limit), fleet.NodeOptions{Name: name, Binary: binary, NoWait: hasty})
-		if err != nil {
-			t.Fatal(err)
-		}
-		return n
-	}
-	before, after := startCluster(t, fleet.Config{}), startCluster(t, fleet.Config{})
-	for _, name := range numbered("node-", 3) {
-		start(before, name, older, false)
-		start(after, name, newer, false)
-	}
-	before.settled()
-	after.settled()
-
-	stray := start(before, "stray", newer, true)
-	for _, n := range []*fleet.Node{stray, before.Node("node-1")} {
-		awaitLogged(t, n, "of the peer protocol, this node speaks")
-	}
-	if stray.Ready(t.Context()) == nil {
-		t.Error("a node that is refused is ready")
-	}
-	if err := stray.Kill(); err != nil {
-		t.Fatal(err)
-	}
-
-	// No call of this mix ends by a timer. When all nodes of that commit stop, they may report a second outcome for a
-	// call whose timer runs out just then. TestReplaceWhileCallsExpire makes such calls on today's nodes.
-	replaceUnderLoad(t, full, before, after, "accept=50,refuse=15,cancel=10,cancel-before=5,race=10,late=2")
-}
-
 // TestReplaceWhileCallsExpire: a call whose timer runs out while all nodes of its cluster stop has one outcome.
 func TestReplaceWhileCallsExpire(t *testing.T) {
 	full := requireSize(t)

@@ -29,10 +29,6 @@ var promisedRoutes = []string{
 	"admin GET /status", "admin GET /status/nodes", "admin POST /cluster/agree", "admin POST /events/enable?sink=webhook",
 	"admin GET /events/valid/13q9173v7lg46mbp2uq5s3f7n0", "admin GET /debug/pprof/", "admin GET /debug/pprof/heap",
 	"api POST /grpc.health.v1.Health/Check",
-}
-
-// laterRoutes are the routes that [fleet.BeforeCalls] lacks.
-var laterRoutes = []string{
 	"client POST /v1/ringing/x", "client POST /v1/unregister/x", "admin GET /explain?user=carol", "api GET /openapi.json",
 }
 
@@ -47,11 +43,8 @@ type httpAnswer struct {
 // calls. Each answer of the new node must have the same status and content type as the old node's answer, and all of
 // its JSON fields and metrics.
 func TestOlderRoutes(t *testing.T) {
-	forPromised(t, testOlderRoutes, fleet.BeforeLeases, fleet.BeforeTransfers, fleet.BeforeGroups, fleet.BeforeCalls)
-}
-
-func testOlderRoutes(t *testing.T, commit string) {
-	before, now := answersOf(t, builtAt(t, commit).Path("node"), commit), answersOf(t, built(t).Path("node"), commit)
+	requireSize(t)
+	before, now := answersOf(t, builtOlder(t).Path("node")), answersOf(t, built(t).Path("node"))
 	if n := len(before["admin GET /metrics"].names); n < 100 {
 		t.Errorf("the older node has %d metrics and labels, want 100 or more", n)
 	}
@@ -71,19 +64,14 @@ func testOlderRoutes(t *testing.T, commit string) {
 	}
 }
 
-// answersOf starts a cluster of two nodes, and returns the answers of the first by their routes. It uses the
-// settings and the routes that a commit has.
-func answersOf(t *testing.T, binary, commit string) map[string]httpAnswer {
+// answersOf starts a cluster of two nodes, and returns the answers of the first by their routes.
+func answersOf(t *testing.T, binary string) map[string]httpAnswer {
 	t.Helper()
 	key := filepath.Join(t.TempDir(), "key")
 	write(t, key, strings.Repeat("A", 44))
 	args := append(webhookArgs(t, &lateWebhook{}), "--api-address", "127.0.0.1:0",
 		"--links-url", "https://ring.example", "--links-key-file", key)
-	var routes []string
-	if hasCalls(commit) {
-		routes = slices.Clone(laterRoutes)
-		args = append(args, storeArgs(pushmock.Start(t), testdb.StartPostgres(t).URL())...)
-	}
+	args = append(args, storeArgs(pushmock.Start(t), testdb.StartPostgres(t).URL())...)
 	b := startCluster(t, fleet.Config{Args: args})
 	defer b.Close() // with -fleet.logs the next cluster has the same folder, and the nodes would find each other
 	b.addAll(binary, numbered("node-", 2))
@@ -91,6 +79,7 @@ func answersOf(t *testing.T, binary, commit string) map[string]httpAnswer {
 	if err := b.call("alice", n, "bob", b.Node("node-2"), invitation.Accepted); err != nil {
 		t.Fatal(err)
 	}
+	var routes []string
 	for services, i := apipb.File_ringfleet_api_v1_api_proto.Services(), 0; i < services.Len(); i++ {
 		for methods, j := services.Get(i).Methods(), 0; j < methods.Len(); j++ {
 			if m := methods.Get(j); m.Name() != "DrainNode" { // the node must go on serving
@@ -101,9 +90,7 @@ func answersOf(t *testing.T, binary, commit string) map[string]httpAnswer {
 	urls := map[string]string{
 		"client": "http" + strings.TrimPrefix(n.ClientURL(), "ws"), "admin": n.AdminURL(), "api": apiAddress(t, n),
 	}
-	if hasCalls(commit) {
-		awaitHistory(t, urls["api"])
-	}
+	awaitHistory(t, urls["api"])
 	answers := map[string]httpAnswer{}
 	for _, route := range append(routes, promisedRoutes...) {
 		words := strings.Fields(route)

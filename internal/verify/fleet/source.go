@@ -8,22 +8,9 @@ import (
 	"strings"
 )
 
-// Promised is the previous release. Its programs, clients and settings work with every later commit, and its nodes form
-// one cluster with the nodes of this commit. `make compat` checks both.
-const Promised = "d28f956b"
-
-// The programs, clients, settings and stores of these earlier commits work with every later commit, too, which
-// `make compat FULL=1` checks. Their nodes cannot share a cluster with the nodes of this commit.
-const (
-	// BeforeLeases has transfers and saved events, but neither leases nor zones.
-	BeforeLeases = "049df3c5"
-	// BeforeTransfers has tickets and group calls, but neither transfers nor saved events.
-	BeforeTransfers = "e6f81b6a"
-	// BeforeGroups has calls of two users and a store, but neither tickets nor group calls.
-	BeforeGroups = "5032a43"
-	// BeforeCalls has only invitations, and no store.
-	BeforeCalls = "8a54bfb"
-)
+// Promised is the previous release. Its SDKs, tickets and stores work with this commit, its programs work after the
+// upgrade steps of the changelog, and its nodes form one cluster with the nodes of this commit. `make compat` checks that.
+const Promised = "6d1b74f0"
 
 // Source returns a directory with the files of a commit of the repository around the working directory. The caller must
 // not change them.

@@ -36,7 +36,7 @@ import (
 // the members of the groups change in each mix.
 func TestUpgradeAndBack(t *testing.T) {
 	full := requireSize(t)
-	older, newer := builtAt(t, fleet.Promised).Path("node"), built(t).Path("node")
+	older, newer := builtOlder(t).Path("node"), built(t).Path("node")
 	const mix = "accept=30,refuse=10,cancel=10,cancel-before=5,race=10,late=2,long-accept=15,long-refuse=5," +
 		"long-cancel=5,talk=5,long-talk=5"
 	store, keys := storeArgs(pushmock.Start(t), testdb.StartPostgres(t).URL()), ticketArgs(t)

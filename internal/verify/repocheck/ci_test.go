@@ -35,7 +35,7 @@ func TestChangesSelectTheirSections(t *testing.T) {
 		{"messages/proto/ringfleet/peer/v1/peer.proto", "generated compat", "phones"},
 		{"messages/proto/ringfleet/client/v1/client.proto", "generated js swift objc kotlin dart phones", "all"},
 		{"gateway/login.go", "race phones", "all"},
-		{"sdk/kotlin/core/pom.xml", "kotlin compat phones", "swift race"},
+		{"sdk/kotlin/core/pom.xml", "kotlin phones", "swift race compat"},
 		{"sdk/js/src/index.ts", "js js-node browser site compat", "race phones"},
 		{"go.mod", "all", ""},
 		{"Makefile", "all", ""},
