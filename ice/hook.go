@@ -134,5 +134,10 @@ func (h *Hook) ask(ctx context.Context, user invitation.User) ([]invitation.ICES
 	if err != nil {
 		return nil, 0, fmt.Errorf("the answer: %w", err)
 	}
+	if name := unknownField(body, twilioFields); name != "" {
+		// The answer is used, because a hosted service may add a field at any time, and calls would then have no relay.
+		h.log.Log(slog.LevelWarn, "unknown field", "TURN hook answers with an unknown field, which is ignored",
+			slog.String("field", fmt.Sprintf("%.64s", name)))
+	}
 	return servers, lifetime, nil
 }

@@ -25,6 +25,7 @@ type backEnd struct {
 	down     atomic.Bool
 	requests atomic.Int64
 	log      strings.Builder
+	more     string // further fields of the answer, each with its comma
 }
 
 var hookSecrets = []events.Secret{make([]byte, 32)}
@@ -40,8 +41,8 @@ func (b *backEnd) RoundTrip(r *http.Request) (*http.Response, error) {
 	if strings.HasPrefix(question["user"], "slow") {
 		time.Sleep(3 * time.Second)
 	}
-	text := fmt.Sprintf(`{"ttl": 400, "iceServers": {"urls": "turn:b", "username": %q, "credential": "%d"}}`,
-		question["user"], number)
+	text := fmt.Sprintf(`{%s"ttl": 400, "iceServers": {"urls": "turn:b", "username": %q, "credential": "%d"}}`,
+		b.more, question["user"], number)
 	return &http.Response{StatusCode: http.StatusCreated, Body: io.NopCloser(strings.NewReader(text))}, nil
 }
 
@@ -155,4 +156,19 @@ func TestHookIsBoundedAndFair(t *testing.T) {
 	if n := len(c.younger) + len(c.older); n > maxAnswers {
 		t.Errorf("the cache has %d answers", n)
 	}
+}
+
+func TestUnknownFieldsOfAnAnswerAreLogged(t *testing.T) {
+	withBackEnd(t, false, func(b *backEnd) {
+		b.more = `"account_sid": "", "date_created": "", "date_updated": "", "username": "", "password": "", ` // Twilio's
+		b.want("alice", "{[turn:b] alice 1} for 6m40s after 0s")
+		if b.log.Len() > 0 {
+			b.t.Errorf("the log is %s", &b.log)
+		}
+		b.more = `"lifetime": "SECRET", `
+		b.want("bob", "{[turn:b] bob 2} for 6m40s after 0s")
+		if log := b.log.String(); !strings.Contains(log, "lifetime") || strings.Contains(log, "SECRET") {
+			b.t.Errorf("the log is %s", log)
+		}
+	})
 }

@@ -48,7 +48,7 @@ type Config struct {
 	TTL time.Duration
 	// RelayOnly asks the devices to send all media through a TURN server.
 	RelayOnly bool
-	// Fixed returns further servers with their credentials, for example from [ParseServers]. Every user can keep these
+	// Fixed returns further servers with their credentials, such as from [ParseFixedServers]. Every user can keep these
 	// credentials. It is called for each query, so they can be rotated.
 	Fixed func() []invitation.ICEServer
 	// Hook adds the servers that a back end names for a user. Only [Servers.Fetch] uses it. An answer without a lifetime

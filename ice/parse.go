@@ -66,6 +66,18 @@ func ParseServers(data []byte) (servers []invitation.ICEServer, lifetime time.Du
 	return servers, lifetime, nil
 }
 
+// ParseFixedServers is [ParseServers] for a file of settings, in which an unknown field is an error.
+func ParseFixedServers(data []byte) ([]invitation.ICEServer, error) {
+	servers, _, err := ParseServers(data)
+	if err != nil {
+		return nil, err
+	}
+	if name := unknownField(data, nil); name != "" {
+		return nil, fmt.Errorf("there is no field %.64q: a server has urls, username and credential", name)
+	}
+	return servers, nil
+}
+
 func decodeServers(data []byte) (servers []listedServer, ttl json.Number, err error) {
 	text, err := textfile.Decode(data)
 	if err != nil {

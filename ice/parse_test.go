@@ -52,3 +52,18 @@ func TestWrongServersAreNotQuoted(t *testing.T) {
 		}
 	}
 }
+
+func TestFileWithUnknownFields(t *testing.T) {
+	const login = `"urls": "turn:b", "username": "u", "credential": "SECRET"`
+	for text, want := range map[string]string{
+		`[{` + login + `, "credentialType": "password"}]`:                "<nil>",
+		`[{` + login + `, "ursl": "turns:b"}]`:                           `no field "ursl"`,
+		`{"iceServers": {` + login + `, "password": "SECRET"}}`:          `no field "password"`,
+		`{"iceServers": [{` + login + `}], "iceSevrers": [{"urls": 1}]}`: `no field "iceSevrers"`,
+	} {
+		_, err := ice.ParseFixedServers([]byte(text))
+		if got := fmt.Sprint(err); !strings.Contains(got, want) || strings.Contains(got, "SECRET") {
+			t.Errorf("%s: got %v, want %s", text, err, want)
+		}
+	}
+}

@@ -3,6 +3,7 @@ package apiserver
 import (
 	"fmt"
 	"io"
+	"net/http"
 	"regexp"
 	"strings"
 
@@ -13,8 +14,8 @@ import (
 )
 
 // codec encodes and decodes messages. For a malformed body it returns no error. Instead it marks the message with the
-// field number `unread`, so that the guard still counts and logs the request, and answers with an API error. It removes
-// unknown fields (see markIgnored). An empty JSON body decodes to an empty message.
+// field number `unread`, so that the guard still counts and logs the request, and answers with an API error. A body with an
+// unknown field counts as malformed. An empty JSON body decodes to an empty message.
 type codec struct {
 	name string
 	json bool
@@ -44,37 +45,42 @@ func (c codec) Unmarshal(data []byte, message any) error {
 	if !ok {
 		return fmt.Errorf("api: a %T is not a protobuf message", message)
 	}
-	ignored, err := c.decode(data, m)
-	markIgnored(m, ignored)
-	detail := mistakenFilter(m, ignored)
-	if err != nil {
-		detail = placeOf(err)
-	}
-	if err != nil || detail != "" {
+	if detail, ok := c.decode(data, m); !ok {
 		proto.Reset(m)
 		m.ProtoReflect().SetUnknown(protowire.AppendString(protowire.AppendTag(nil, unread, protowire.BytesType), detail))
 	}
 	return nil
 }
 
-// decode decodes a message without its unknown fields, and returns their paths.
-func (c codec) decode(data []byte, m proto.Message) (ignored []string, err error) {
+// decode decodes a message. If it fails, detail is the end of the error's text.
+func (c codec) decode(data []byte, m proto.Message) (detail string, ok bool) {
 	const depth = 32
-	if !c.json {
-		err = proto.UnmarshalOptions{RecursionLimit: depth}.Unmarshal(data, m)
-		return removeUnknownFields(m.ProtoReflect(), ""), err
+	schema := m.ProtoReflect().Descriptor()
+	// gRPC's own schemas may grow, and a node must not fail the health check of a newer load balancer.
+	lenient := !strings.HasPrefix(string(schema.FullName()), "ringfleet.")
+	var err error
+	var unknown []string
+	switch {
+	case !c.json:
+		err = proto.UnmarshalOptions{DiscardUnknown: lenient, RecursionLimit: depth}.Unmarshal(data, m)
+		unknown = unknownBinaryFields(m.ProtoReflect(), "")
+	case len(data) > 0:
+		err = protojson.UnmarshalOptions{DiscardUnknown: lenient, RecursionLimit: depth}.Unmarshal(data, m)
+		if err != nil {
+			unknown = unknownJSONFields(data, schema, "")
+		}
 	}
-	if len(data) == 0 || (protojson.UnmarshalOptions{RecursionLimit: depth}).Unmarshal(data, m) == nil {
-		return nil, nil
+	switch {
+	case len(unknown) > 0:
+		return noSuchFields(schema, unknown), false
+	case err != nil:
+		return placeOf(err), false
 	}
-	if err := (protojson.UnmarshalOptions{DiscardUnknown: true, RecursionLimit: depth}).Unmarshal(data, m); err != nil {
-		return nil, err
-	}
-	return unknownJSONFields(data, m.ProtoReflect().Descriptor(), ""), nil
+	return "", true
 }
 
 // unread is a field number that no message uses. In the message for a malformed body, this field holds the position of
-// the error, or the text of mistakenFilter.
+// the error, or the names of the unknown fields.
 const unread protowire.Number = 536_870_911
 
 // These patterns find the position in protobuf's errors about JSON. The rest of the error text is not used, because it
@@ -103,12 +109,26 @@ func placeOf(err error) string {
 // readable returns an error if the message was decoded from a malformed body. The error does not quote the body.
 func readable(message any) error {
 	m, ok := message.(proto.Message)
-	if ok && len(m.ProtoReflect().GetUnknown()) > 0 { // after takeIgnored, the only possible unknown field is `unread`
+	if ok && len(m.ProtoReflect().GetUnknown()) > 0 { // the codec leaves no unknown field but `unread`
 		_, _, tag := protowire.ConsumeTag(m.ProtoReflect().GetUnknown())
 		place, _ := protowire.ConsumeString(m.ProtoReflect().GetUnknown()[tag:])
 		return invalid("the body is not a %s, see the schema%s", m.ProtoReflect().Descriptor().Name(), place)
 	}
 	return nil
+}
+
+// checkedStream is a stream that fails when it receives a malformed body.
+type checkedStream struct{ connect.StreamingHandlerConn }
+
+// Receive implements connect.StreamingHandlerConn.
+func (s checkedStream) Receive(message any) error {
+	if err := s.StreamingHandlerConn.Receive(message); err != nil {
+		return err
+	}
+	if err := checkQuery(http.MethodPost, s.Peer().Query); err != nil {
+		return err
+	}
+	return readable(message)
 }
 
 // IsBinary reports whether the messages need base64 in a URL.

@@ -85,7 +85,7 @@ func (g guard) admit(
 	}
 	name, err := g.authenticate(spec.Procedure, header)
 	if err != nil {
-		return nil, g.end(ctx, spec, peer, name, subject{}, time.Now(), err)
+		return nil, g.end(ctx, spec, peer, name, "", time.Now(), err)
 	}
 	return context.WithValue(ctx, callerKey{}, name), nil
 }
@@ -130,20 +130,14 @@ func (s *Server) fromOperator(ctx context.Context, header http.Header) bool {
 func (g guard) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
 	return func(ctx context.Context, r connect.AnyRequest) (connect.AnyResponse, error) {
 		began := time.Now()
-		ignored := takeIgnored(r.Any())
 		callUUID := namesCallUUID(r.Any()) // the handler replaces a UUID by the id
 		response, err := g.bounded(ctx, r, next)
 		if callUUID && connect.CodeOf(err) == connect.CodeNotFound {
 			err = withHint(err, callUUIDHint)
 		}
-		about := subject{subjectOf(r.Any()), ignored}
-		if err = g.end(ctx, r.Spec(), r.Peer(), callerOf(ctx), about, began, err); err != nil {
-			if ignored != "" {
-				err = withHint(err, ignoredWarning(ignored))
-			}
+		if err = g.end(ctx, r.Spec(), r.Peer(), callerOf(ctx), subjectOf(r.Any()), began, err); err != nil {
 			return nil, err
 		}
-		warnOfIgnored(response.Header(), ignored)
 		addCallUUIDs(response.Any())
 		return response, nil
 	}
@@ -152,6 +146,9 @@ func (g guard) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
 // bounded calls next with the timeout of a request.
 func (g guard) bounded(ctx context.Context, r connect.AnyRequest, next connect.UnaryFunc) (connect.AnyResponse, error) {
 	if err := readable(r.Any()); err != nil {
+		return nil, err
+	}
+	if err := checkQuery(r.HTTPMethod(), r.Peer().Query); err != nil {
 		return nil, err
 	}
 	timeout := g.server.config.Timeout
@@ -172,8 +169,7 @@ func (g guard) WrapStreamingClient(next connect.StreamingClientFunc) connect.Str
 func (g guard) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.StreamingHandlerFunc {
 	return func(ctx context.Context, stream connect.StreamingHandlerConn) error {
 		began, name := time.Now(), callerOf(ctx)
-		warning := &warningStream{StreamingHandlerConn: stream}
-		stream = warning
+		stream = checkedStream{stream}
 		err := error(apierror.Limited(time.Second, "the token has %d streams open: close one", MaxStreams))
 		if IsInProcess(ctx) {
 			err = next(ctx, stream)
@@ -187,13 +183,13 @@ func (g guard) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.S
 			err = next(ctx, stream)
 			g.server.limits.leave(name)
 		}
-		return g.end(ctx, stream.Spec(), stream.Peer(), name, subject{ignored: warning.ignored}, began, err)
+		return g.end(ctx, stream.Spec(), stream.Peer(), name, "", began, err)
 	}
 }
 
 // end counts and logs a finished request, and returns its error as the client receives it.
 func (g guard) end(
-	ctx context.Context, spec connect.Spec, peer connect.Peer, name string, about subject, began time.Time, err error,
+	ctx context.Context, spec connect.Spec, peer connect.Peer, name, target string, began time.Time, err error,
 ) error {
 	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		err = apierror.New(connect.CodeDeadlineExceeded, "the request's deadline has passed") // the client's deadline
@@ -204,19 +200,13 @@ func (g guard) end(
 	if name == prober && err == nil {
 		return nil // a probe every few seconds would fill the log
 	}
-	g.server.log(ctx, logRecord{about, name, spec.Procedure, peer.Addr, took, err})
+	g.server.log(ctx, logRecord{target, name, spec.Procedure, peer.Addr, took, err})
 	return err
-}
-
-// subject is the part of a log record that is taken from the message of a request.
-type subject struct {
-	target  string // the ids
-	ignored string // the unknown fields
 }
 
 // logRecord is the data that is logged for a finished request.
 type logRecord struct {
-	subject
+	target                     string // the ids in the request
 	tokenName, procedure, from string
 	took                       time.Duration
 	err                        error
@@ -236,9 +226,6 @@ func (s *Server) log(ctx context.Context, l logRecord) {
 	}
 	if id, err := ParseID(l.target); err == nil {
 		attributes = append(attributes, slog.String("trace_id", id.TraceID())) // as in all lines about an invitation
-	}
-	if l.ignored != "" {
-		attributes = append(attributes, slog.String("ignored_fields", l.ignored))
 	}
 	if l.err != nil {
 		attributes = append(attributes, slog.String("error", l.err.Error()))
@@ -265,6 +252,8 @@ func (s *Server) recovered(ctx context.Context, spec connect.Spec, _ http.Header
 // subjectOf returns the ids in a request, for the log, without content.
 func subjectOf(request any) string {
 	switch r := request.(type) {
+	case *apipb.EraseUserRequest:
+		return "" // the log must not keep the id that everything else forgets
 	case *apipb.ListPushesRequest:
 		return strings.TrimSpace(truncated(r.GetUser()) + " " + truncated(r.GetInvitationId()))
 	case *apipb.HangUpRequest:

@@ -23,10 +23,6 @@ components:
       description: >-
         A token from the node's --api-tokens-file. Each operation names the scope that the token needs: read, call or
         admin. A node without that file needs no token.
-  headers:
-    Warning:
-      description: Names the unknown fields of the request, which the node has ignored.
-      schema: {type: string}
   responses:
     Error:
       description: The request has failed.

@@ -61,7 +61,6 @@ func (s *schema) operation(method *protogen.Method) object {
 		"responses": object{
 			"200": object{
 				"description": s.text(method.Output.Comments),
-				"headers":     object{"Ringfleet-Warning": reference("headers", "Warning")},
 				"content":     content(method.Output),
 			},
 			"default": reference("responses", "Error"),

@@ -67,7 +67,7 @@ func (s *hostedSettings) readFile() ([]invitation.ICEServer, error) {
 	if err != nil {
 		return nil, err
 	}
-	servers, _, err := ice.ParseServers(data)
+	servers, err := ice.ParseFixedServers(data)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", s.file, err)
 	}

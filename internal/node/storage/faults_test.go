@@ -111,6 +111,17 @@ func TestUnknownMissedCallsAreNotNone(t *testing.T) {
 	}
 }
 
+func TestErasureIsLoggedWithoutTheUser(t *testing.T) {
+	t.Parallel()
+	config, log := configWithPhone(t), new(testnode.Log)
+	addMissed(t, config.Store, "carol", 0)
+	config.Logger = slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelDebug}))
+	start(t, config).answers("HistoryService/EraseUser", `{"user":"carol"}`, `200 {"records":1`)
+	if text := log.String(); !strings.Contains(text, "EraseUser") || strings.Contains(text, "carol") {
+		t.Errorf("the log is:\n%s", text)
+	}
+}
+
 func TestMistakenFilters(t *testing.T) {
 	t.Parallel()
 	config := configWithPhone(t)
@@ -118,17 +129,14 @@ func TestMistakenFilters(t *testing.T) {
 	n := start(t, config)
 	const list, remove = "HistoryService/ListHistory", "PushService/DeleteRegistrations"
 	for _, name := range []string{"user_id", "userId", "User", "callee"} {
-		n.answers(list, `{"`+name+`":"dave"}`, `no filter \"`+name)
+		n.answers(list, `{"`+name+`":"dave"}`, `no field \"`+name)
 	}
 	for _, name := range []string{"id", "token", "device_id", "app"} {
-		n.answers(remove, `{"user":"bob","`+name+`":"x"}`, `no filter \"`+name)
+		n.answers(remove, `{"user":"bob","`+name+`":"x"}`, `no field \"`+name)
 	}
 	n.answers("PushService/TestPush", `{"user":"bob","device":"x"}`, "400 ")
 	n.answers("CallService/HangUp", `{"user":"bob","call_id":"x"}`, "400 ")
-	n.answers(list, `{"trace_id":"x"}`, "carol")
-	n.answers(list, `{"user":"bob","user_id":"dave"}`, "carol")
-	n.answers(remove, `{"user":"bob","device":"tablet","token":"x"}`, "200 {}")
-	n.answers(remove, `{"user":"bob","reason":"x"}`, `"deleted"`)
+	n.answers(remove, `{"user":"bob"}`, `"deleted"`)
 }
 
 func TestErasedUserLeavesAllMemories(t *testing.T) {

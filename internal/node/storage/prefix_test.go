@@ -39,8 +39,8 @@ func TestHistoryByPrefix(t *testing.T) {
 		`{"user_prefix":"old:","side":"SIDE_CALLER"}`: `"userPrefix":"old:"`,
 		`{"user_prefix":"old:","user":"bob"}`:         "not both",
 		`{"user_prefix":"\u0000"}`:                    "printable ASCII",
-		`{"prefix":"old:"}`:                           "it has no filter",
-		`{"user_id_prefix":"old:"}`:                   "it has no filter",
+		`{"prefix":"old:"}`:                           "it has no field",
+		`{"user_id_prefix":"old:"}`:                   "it has no field",
 	} {
 		n.answers("HistoryService/ListHistory", body, want)
 	}
