@@ -75,14 +75,14 @@ func (w *Webhook) Deliver(ctx context.Context, batch []Encoded) error {
 	}
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, w.config.URL, bytes.NewReader(body))
 	if err != nil {
-		return fmt.Errorf("events: webhook: %w", err)
+		return fmt.Errorf("events: webhook: %w", hook.WithoutURL(err))
 	}
 	id, now := batchID(batch), time.Now()
 	request.Header = http.Header{"Content-Type": {content}, "User-Agent": {"ringfleet"}}
 	Sign(request.Header, w.config.Secrets, id, now, body)
 	answer, err := w.client.Do(request)
 	if err != nil {
-		return fmt.Errorf("events: webhook: %w", err)
+		return fmt.Errorf("events: webhook: %w", hook.WithoutURL(err))
 	}
 	defer answer.Body.Close()
 	_, _ = io.CopyN(io.Discard, answer.Body, maxAnswer)

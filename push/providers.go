@@ -150,7 +150,7 @@ func checkURL(text string) error {
 		return nil
 	}
 	if u, err := url.Parse(text); err != nil || u.Host == "" || text != "https://"+u.Host {
-		return fmt.Errorf("the URL is %q: want https:// and a host, without a path", text)
+		return errors.New("the URL: want https:// and a host, without a user, a path or a query")
 	}
 	return nil
 }

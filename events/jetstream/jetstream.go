@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/url"
 	"strings"
 	"time"
 
@@ -73,6 +74,9 @@ func New(config Config) (*Sink, error) {
 		nats.ReconnectHandler(func(*nats.Conn) { config.Logger.Info("reconnected to the broker") }),
 	}, config.Options...)
 	conn, err := nats.Connect(config.URL, options...)
+	if _, malformed := errors.AsType[*url.Error](err); malformed { // its text quotes the URL, and parts of a password
+		return nil, errors.New("jetstream: the URL is malformed: want nats://host:port, with special characters escaped")
+	}
 	if err != nil {
 		return nil, fmt.Errorf("jetstream: %w", err)
 	}

@@ -14,7 +14,9 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
+	"github.com/ringfleet/ringfleet/internal/files/redact"
 	"github.com/ringfleet/ringfleet/internal/files/textfile"
+	"github.com/ringfleet/ringfleet/internal/web/hook"
 )
 
 // The bounds of a key set.
@@ -54,7 +56,7 @@ type JWKSConfig struct {
 // safe for concurrent use.
 type JWKS struct {
 	config   JWKSConfig
-	shownURL string // without a password
+	shownURL string // only its scheme and host
 	client   *http.Client
 
 	mu        sync.Mutex
@@ -72,10 +74,10 @@ func NewJWKS(c JWKSConfig) (*JWKS, error) {
 	u, err := url.Parse(c.URL)
 	switch {
 	case err != nil || u.Host == "":
-		return nil, fmt.Errorf("auth: JWKS: %q is not the URL of a key set", redacted(u))
+		return nil, errors.New("auth: JWKS: this is not the URL of a key set: want https:// and a host")
 	case !isSecure(u):
 		return nil, fmt.Errorf("auth: JWKS: %s: want https, because otherwise others on the network could replace the keys",
-			redacted(u))
+			redact.URL(c.URL))
 	case c.Refresh < 0 || c.Keep < 0:
 		return nil, fmt.Errorf("auth: JWKS: Refresh is %v and Keep %v: want 0 (the default) or more", c.Refresh, c.Keep)
 	}
@@ -103,19 +105,12 @@ func NewJWKS(c JWKSConfig) (*JWKS, error) {
 			return nil
 		},
 	}
-	return &JWKS{config: c, shownURL: u.Redacted(), client: client}, nil
+	return &JWKS{config: c, shownURL: redact.URL(c.URL), client: client}, nil
 }
 
 // isSecure reports whether a fetch is safe from changes on the network.
 func isSecure(u *url.URL) bool {
 	return u.Scheme == "https" || u.Scheme == "http" && isLoopback(u.Hostname())
-}
-
-func redacted(u *url.URL) string {
-	if u == nil {
-		return ""
-	}
-	return u.Redacted()
 }
 
 // Refresh fetches the set, or waits for the current fetch, and returns its error. Within [JWKSInterval] of the last
@@ -298,18 +293,18 @@ func (j *JWKS) fetch() ([]Key, error) {
 	r.Header.Set("Accept", "application/jwk-set+json, application/json")
 	answer, err := j.client.Do(r)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%s: %w", j.shownURL, hook.WithoutURL(err))
 	}
 	defer answer.Body.Close()
 	if answer.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("%s answers %s", r.URL.Redacted(), answer.Status)
+		return nil, fmt.Errorf("%s answers %s", j.shownURL, answer.Status)
 	}
 	text, err := io.ReadAll(io.LimitReader(answer.Body, maxJWKSBytes+1))
 	if err != nil {
 		return nil, err
 	}
 	if len(text) > maxJWKSBytes {
-		return nil, fmt.Errorf("%s has more than %d bytes", r.URL.Redacted(), maxJWKSBytes)
+		return nil, fmt.Errorf("%s has more than %d bytes", j.shownURL, maxJWKSBytes)
 	}
 	return ParseJWKS(text)
 }

@@ -251,6 +251,10 @@ func (r *Result) set(fl *flag.Flag, text string, from Origin) {
 		r.mistake(fl.Name, from, " "+redact.ErrPastedKey.Error())
 		return
 	}
+	if strings.Contains(value, "://") && strings.Contains(value, redact.Mark) {
+		r.mistake(fl.Name, from, " has "+redact.Mark+" in place of a secret: write the whole URL")
+		return
+	}
 	earlier := fl.Value.String()
 	value, err := normalize(fl, value)
 	if err == nil {

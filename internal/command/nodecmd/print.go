@@ -42,7 +42,10 @@ func (s *settings) print(w io.Writer) error {
 				fmt.Fprintf(t, "# %s is empty\t\t # %s\n", fl.Name, source)
 				continue
 			}
-			fmt.Fprintf(t, "%s\t%s\t # %s\n", fl.Name, flagset.Quote(redacted(value)), source)
+			if value != fl.DefValue {
+				value = redacted(fl.Name, value)
+			}
+			fmt.Fprintf(t, "%s\t%s\t # %s\n", fl.Name, flagset.Quote(value), source)
 		}
 	})
 	return t.Flush()
@@ -75,11 +78,18 @@ func splitURLs(text string) []string {
 
 var nextURL = regexp.MustCompile(`, *[a-z][a-z0-9+.-]*://`)
 
-// redacted returns a value without the passwords and queries of the URLs in it.
-func redacted(value string) string {
+// publicURLs are the settings whose URLs the node gives to others, or compares with what others send.
+var publicURLs = []string{"events-source", "links-url", "token-audience", "token-issuer"}
+
+// redacted returns the value of a setting without the parts of its URLs that may be secret.
+func redacted(setting, value string) string {
+	hide := redact.URL
+	if slices.Contains(publicURLs, setting) {
+		hide = redact.Credentials
+	}
 	parts := splitURLs(value)
 	for i, part := range parts {
-		parts[i] = redact.URL(part)
+		parts[i] = hide(part)
 	}
 	return strings.Join(parts, ",")
 }

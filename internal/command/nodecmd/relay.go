@@ -91,7 +91,7 @@ func (s *settings) resolveRelay() error {
 	if r.host = strings.Trim(r.host, "[]"); r.host != "" {
 		_, err := ice.New(ice.Config{URLs: []string{"stun:" + net.JoinHostPort(r.host, "3478")}})
 		want(err == nil && !net.ParseIP(r.host).IsUnspecified(),
-			"relay-host %q: want a name or an IP address, without a scheme or a port", redacted(r.host))
+			"relay-host %q: want a name or an IP address, without a scheme or a port", redacted("relay-host", r.host))
 	}
 	for _, entry := range flagset.Split(r.publicIPs) {
 		ip, err := netip.ParseAddr(entry)

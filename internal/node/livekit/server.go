@@ -149,7 +149,7 @@ func (s *server) post(ctx context.Context, method string, g grant, request, resp
 	r.Header.Set("Authorization", "Bearer "+s.sign("", "", g))
 	answer, err := s.Client.Do(r)
 	if err != nil {
-		return err
+		return hook.WithoutURL(err)
 	}
 	defer answer.Body.Close()
 	if body, err = io.ReadAll(io.LimitReader(answer.Body, maxBody)); err != nil {

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/ringfleet/ringfleet/internal/files/redact"
 	"github.com/ringfleet/ringfleet/internal/sys/ipaddr"
 )
 
@@ -48,7 +49,7 @@ func Parse(entries []string) (List, error) {
 		u, err := url.Parse(lower)
 		if err != nil || !isHTTP(u) || lower != u.Scheme+"://"+u.Host || strings.Contains(lower, "*") {
 			return List{}, fmt.Errorf("the host %q: want a public name (ntfy.sh, *.example.com or *), "+
-				"or an origin (https://push.internal:8443)", entry)
+				"or an origin (https://push.internal:8443)", redact.URL(entry))
 		}
 		list.origins = append(list.origins, origin(u))
 	}

@@ -22,6 +22,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -31,6 +32,7 @@ import (
 	sdk "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/trace"
 
+	"github.com/ringfleet/ringfleet/internal/files/redact"
 	"github.com/ringfleet/ringfleet/internal/telemetry/logsample"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -332,9 +334,16 @@ type counting struct {
 func (c counting) ExportSpans(ctx context.Context, spans []sdk.ReadOnlySpan) error {
 	if err := c.SpanExporter.ExportSpans(ctx, spans); err != nil {
 		c.t.failed.Add(uint64(len(spans)))
-		c.t.log.Log(slog.LevelWarn, "export", "traces could not be exported, and are lost", slog.Any("error", err))
+		c.t.log.Log(slog.LevelWarn, "export", "traces could not be exported, and are lost", slog.String("error", causeOf(err)))
 		return nil // it is logged here; the SDK would write it to the standard error
 	}
 	c.t.exported.Add(uint64(len(spans)))
 	return nil
+}
+
+// causeOf returns the text of an exporter's error without the path of the collector's URL, which may be a secret. It
+// also drops the body of the collector's response, because an error page often repeats that path.
+func causeOf(err error) string {
+	text, _, _ := strings.Cut(err.Error(), "body: ")
+	return redact.Text(strings.TrimRight(text, " (:"))
 }

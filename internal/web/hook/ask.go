@@ -30,11 +30,16 @@ func Ask(
 	return response, Plain(err)
 }
 
-// Plain returns an error without the URL, whose query may contain a secret.
+// Plain is [WithoutURL] with plain words for a timeout.
 func Plain(err error) error {
 	if errors.Is(err, context.DeadlineExceeded) {
 		return errors.New("the back end did not answer in time")
 	}
+	return WithoutURL(err)
+}
+
+// WithoutURL returns the error of an HTTP client without the URL, because any part of a URL may be a secret.
+func WithoutURL(err error) error {
 	if e, ok := errors.AsType[*url.Error](err); ok {
 		return e.Err
 	}
