@@ -226,11 +226,22 @@ func requestLocal[A wire.ReplyBody](ctx context.Context, l *Local, body wire.Req
 		reply = l.g.runTask(ctx, t)
 	}
 	if refusal := reply.Refusal(); refusal != nil {
-		return answer, fmt.Errorf("%w: %w", reply.Error, refusal)
+		return answer, refusedError{reply.Error, refusal}
 	}
 	answer, _ = reply.Body.(A) // a reply with an error has no body
 	return answer, reply.Error.Err()
 }
+
+// refusedError is an error code with its cause. Its text leaves out the code's general text, which describes another
+// cause for most requests.
+type refusedError struct {
+	code invitation.CallError
+	why  *invitation.Refusal
+}
+
+func (e refusedError) Error() string { return "ringfleet: " + e.code.String() + ": " + e.why.Error() }
+
+func (e refusedError) Unwrap() []error { return []error{e.code, e.why} }
 
 // requestOrder runs the requests of each connection one after the other, so that a device which sets do-not-disturb and
 // immediately clears it ends up with the later state. maxQueries bounds the requests.
