@@ -63,8 +63,8 @@ func (call *Call) Add(ctx context.Context, user invitation.User, options CallOpt
 }
 
 // Transfer rings another user for an active call, and hangs up as soon as that ring has begun. The ring also reaches a
-// user who is busy only with a second call of this user, and the accept ends that call. Of the options it uses Content,
-// Timers and Returns. It gives up after 15 s.
+// user who is busy only with a second call of this user, and the accept ends that call. Of the options it uses Content
+// and Timers. It gives up after 15 s. If nobody takes the call, it rings at this user again; see [Call.Returned].
 //
 // After an error this user stays in the call. The errors are as for [Call.Add], with the further causes MEMBER_BUSY and
 // NOT_RINGING.
@@ -75,7 +75,8 @@ func (call *Call) Transfer(ctx context.Context, user invitation.User, options Ca
 	}
 	limited, cancel := context.WithTimeout(ctx, addTimeout)
 	defer cancel()
-	add.Transfer, add.Returns = true, options.Returns
+	add.Transfer = true
+	add.Returns = true // a node of the previous release returns a transfer only on request
 	switch _, err = call.c.sendAdd(limited, add); {
 	case err == nil:
 		call.c.mu.Lock()
@@ -93,7 +94,7 @@ func (call *Call) Transfer(ctx context.Context, user invitation.User, options Ca
 }
 
 // TakeBack stops the ring of a [Call.Transfer] that has succeeded. This user then gets a new incoming [Call], for which
-// [Call.Returned] reports true. The transfer does not need the option Returns. TakeBack gives up after 15 s.
+// [Call.Returned] reports true. TakeBack gives up after 15 s.
 //
 // The error is [invitation.AlreadyAccept] if the other user has taken the call, and [invitation.AlreadyEnd] if nobody
 // is still waiting. It has the cause NO_SUCH_CALL if this call was not transferred. The errors of [Call.Add] are

@@ -55,9 +55,6 @@ type Options struct {
 	Joinable bool
 	// Groups lets a call have more than two users, if all its apps set it; see [Call.Add]. It includes Joinable.
 	Groups bool
-	// RetryLogin makes [Client.Login] try again while no node can be reached or the token function fails, until its
-	// context is done or Logout is called. A login that a node rejects for good still fails.
-	RetryLogin bool
 
 	// HTTPClient requests the links of a push; see [Client.Expect]. The default is [http.DefaultClient].
 	HTTPClient *http.Client
@@ -67,13 +64,20 @@ type Options struct {
 	Profile invitation.Profile
 }
 
-var defaults = Options{}.withDefaults()
+// The shared default options. Of Device, a client reads only whether it is empty.
+var (
+	defaults           = Options{}.withDefaults()
+	defaultsWithDevice = Options{Device: "given"}.withDefaults()
+)
 
 // shared returns the options with defaults. Clients with default options share one value, to save memory.
 func (o Options) shared() *Options {
 	if o.Observer == nil && o.MaxInvitations == 0 && o.MaxEnded == 0 && o.Linger == 0 && o.DialTimeout == 0 &&
 		o.MaxBackoff == 0 && !o.CallWaiting && !o.Joinable && !o.Groups && o.HTTPClient == nil &&
 		o.Profile == (invitation.Profile{}) {
+		if o.Device != "" {
+			return &defaultsWithDevice
+		}
 		return &defaults
 	}
 	return new(o.withDefaults())
@@ -154,7 +158,7 @@ type Client struct {
 
 // lazyState is what a client needs only to reconnect, to end, while a method waits for it, or for optional features.
 type lazyState struct {
-	cancelLogin    context.CancelCauseFunc // stops a Login with Options.RetryLogin
+	cancelLogin    context.CancelCauseFunc // stops a Login
 	cancelConnect  context.CancelFunc      // cancels reconnecting, or the wait between two attempts of Login
 	failures       uint32                  // failed attempts to connect in a row
 	unwelcomed     uint32                  // logins that were begun since the last Welcome
@@ -162,6 +166,7 @@ type lazyState struct {
 	silences       uint8                   // for the next connection: see connection.silences
 	refusals       uint8                   // tokens that were rejected since the last Welcome
 	tokenRefused   bool                    // see [TokenRefused]
+	hasRegistered  bool                    // RegisterPush has succeeded under a random device id
 	sleep          *sleep                  // nil: the clocks agree
 	kept           []keptOffer             // offers that cannot be shown yet, the oldest first
 	gaveUpAt       time.Duration           // when an attempt to connect was abandoned; 0: never
@@ -203,7 +208,7 @@ func (c *Client) freeLazy() {
 	if r := c.readLazy(); r.cancelConnect == nil && r.failures == 0 && r.unwelcomed == 0 && r.gaveUpAt == 0 &&
 		r.forgetAt == 0 && r.cancelLogin == nil &&
 		r.unsentReports == nil && r.stale == nil && r.progress == nil && r.closed == nil && r.busy == nil && r.queries == 0 &&
-		r.silences == 0 &&
+		r.silences == 0 && !r.hasRegistered &&
 		r.refusals == 0 && !r.tokenRefused && r.sleep == nil && r.kept == nil &&
 		r.fastRetryUntil == 0 && r.auditAt == 0 && r.channel == nil && r.joined == nil && r.phone == nil {
 		c.lazy = nil

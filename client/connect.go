@@ -377,11 +377,12 @@ var errReconnect = errors.New("client: the application asked to reconnect")
 // on a [WebSocket] pings the node, and connects again unless the answer comes within 500 ms and two round trips. The
 // connection of another carrier cannot be checked, so it is replaced.
 //
-// Live invitations are kept. Reconnect does not wait. Without a session it only hurries [Options.RetryLogin].
+// Live invitations are kept. Reconnect does not wait. Without a session it only hurries a [Client.Login] that
+// waits for its next attempt.
 func (c *Client) Reconnect() {
 	c.mu.Lock()
 	defer c.unlockAndFlush()
-	if endWait := c.readLazy().cancelConnect; endWait != nil && c.phase == connecting && c.options.RetryLogin {
+	if endWait := c.readLazy().cancelConnect; endWait != nil && c.phase == connecting {
 		c.lazy.failures = 0
 		endWait()
 	}

@@ -40,6 +40,9 @@ const (
 	// is the only event of that invitation.
 	RemoteInvitationTurnedAway
 
+	// LoginAttemptFailed means that an attempt of [Client.Login] has failed with the cause in Err. Login tries again.
+	LoginAttemptFailed
+
 	calleeOffline  // only for OnCalleeOffline's function
 	shownLate      // only for OnRemoteInvitation's function
 	crossingJoined // only for JoinCrossing's function
@@ -55,6 +58,7 @@ var eventKindNames = [...]string{
 	"RemoteInvitationReceived", "RemoteInvitationAccepted", "RemoteInvitationRefused", "RemoteInvitationCanceled",
 	"RemoteInvitationFailure",
 	"RequestRejected", "SessionConnected", "SessionReconnecting", "SessionEnded", "RemoteInvitationTurnedAway",
+	"LoginAttemptFailed",
 }
 
 // String returns the name of the kind.
@@ -66,6 +70,10 @@ func (k EventKind) Terminal() bool {
 		k >= RemoteInvitationAccepted && k <= RemoteInvitationFailure
 }
 
+func (k EventKind) ofSession() bool {
+	return k >= SessionConnected && k <= SessionEnded || k == LoginAttemptFailed
+}
+
 // Event is a notification to the application. The invitation's methods return further details, which do not change
 // after a terminal event.
 type Event struct {
@@ -73,7 +81,7 @@ type Event struct {
 	At     time.Time         // when it happened; the callback may come later
 	Local  *LocalInvitation  // for LocalInvitation… and RequestRejected
 	Remote *RemoteInvitation // for RemoteInvitation… and RequestRejected
-	Err    error             // for RequestRejected, SessionReconnecting and SessionEnded
+	Err    error             // for RequestRejected, SessionReconnecting, SessionEnded and LoginAttemptFailed
 }
 
 // The event kinds for the machines' events, by side.
@@ -126,7 +134,7 @@ func (c *Client) emitSession(kind EventKind, err error) {
 	if c.events != nil {
 		waiting, count, oldest := c.events.items, 0, 0
 		for i := len(waiting) - 1; i >= 0; i-- {
-			if waiting[i].Kind >= SessionConnected && waiting[i].Kind <= SessionEnded {
+			if waiting[i].Kind.ofSession() {
 				count, oldest = count+1, i
 			}
 		}

@@ -1,8 +1,11 @@
 package client
 
 import (
+	"bytes"
 	"context"
 	"errors"
+	"log/slog"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -65,4 +68,69 @@ func TestLoginEndsWithTheAnswer(t *testing.T) {
 			})
 		}
 	}
+}
+
+var errRefused = errors.New("connection refused")
+
+// downFor returns a carrier that reaches no node for a time.
+func downFor(outage time.Duration) Carrier {
+	node, start := &scriptedNode{}, time.Now()
+	return dialFunc(func(ctx context.Context, login invitation.Login, r Receiver) (Link, error) {
+		if time.Since(start) < outage {
+			return nil, errRefused
+		}
+		return node.Dial(ctx, login, r)
+	})
+}
+
+func TestLoginRetriesUntilItsDeadline(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var causes []error
+		c := New(downFor(10*time.Minute), Options{User: "alice", OnEvent: func(e Event) {
+			if e.Kind == LoginAttemptFailed {
+				causes = append(causes, e.Err)
+			}
+		}})
+		defer c.Close()
+		short, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		if err := c.Login(short); !errors.Is(err, errRefused) || !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("Login returns %v, want the deadline and the last failure", err)
+		}
+		long, cancel := context.WithTimeout(t.Context(), time.Hour)
+		defer cancel()
+		if err := c.Login(long); err != nil {
+			t.Fatal(err)
+		}
+		synctest.Wait()
+		if len(causes) < 60 || !errors.Is(causes[0], errRefused) {
+			t.Errorf("the events have the causes %v, want one for each attempt", causes)
+		}
+	})
+}
+
+func TestLoginWithoutListenerLogsItsFailure(t *testing.T) {
+	var log bytes.Buffer
+	defer slog.SetDefault(slog.Default())
+	slog.SetDefault(slog.New(slog.NewTextHandler(&log, nil)))
+	synctest.Test(t, func(t *testing.T) {
+		c, err := Dial(t.Context(), downFor(time.Second), Options{User: "alice"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
+		if count := strings.Count(log.String(), errRefused.Error()); count != 1 {
+			t.Errorf("the log names the cause %d times, want once: %s", count, &log)
+		}
+	})
+}
+
+func TestMalformedURLIsNotRetried(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		start := time.Now()
+		_, err := Dial(t.Context(), &WebSocket{URLs: []string{"ftp://node"}}, Options{User: "alice"})
+		if err == nil || time.Since(start) != 0 {
+			t.Errorf("Dial returns %v after %v, want an error at once", err, time.Since(start))
+		}
+	})
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/ringfleet/ringfleet/internal/wire"
+	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/push"
 )
 
@@ -24,15 +25,39 @@ type PushLink interface {
 // connection, it waits until ctx is done. The error is INVALID_ARGUMENT for an unknown app or an unusable token,
 // LIMIT_EXCEEDED as a [RetryError] for too many requests, and [errors.ErrUnsupported] if the node sends no pushes.
 func (c *Client) RegisterPush(ctx context.Context, r push.Registration) error {
-	return c.requestPush(ctx, func(link PushLink) error { return link.RegisterPush(ctx, r) })
+	if err := c.requestPush(ctx, func(link PushLink) error { return link.RegisterPush(ctx, r) }); err != nil {
+		return err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.hasRandomDevice() {
+		c.writeLazy().hasRegistered = true
+	}
+	return nil
 }
 
 // UnregisterPush removes the user's registration with this app and token. Without a token it removes this device's
 // registration for the app, and without an app all registrations of this device. Call it when the user signs out,
 // before Logout and after RegisterPush has returned. It waits and fails like [Client.RegisterPush].
+//
+// Without a token the error is INVALID_ARGUMENT if [Options.Device] is empty and this client has registered nothing,
+// because the registration of an earlier start then has another device id.
 func (c *Client) UnregisterPush(ctx context.Context, app, token string) error {
-	return c.requestPush(ctx, func(link PushLink) error { return link.UnregisterPush(ctx, app, token) })
+	if err := c.requestPush(ctx, func(link PushLink) error { return link.UnregisterPush(ctx, app, token) }); err != nil {
+		return err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if token == "" && c.hasRandomDevice() && !c.readLazy().hasRegistered {
+		return &RefusedError{Code: invitation.InvalidArgument, Refusal: &invitation.Refusal{
+			Message: "UnregisterPush cannot find a registration from an earlier start of the program, because the device " +
+				"id is random: pass the registration's app and token, or set Options.Device to a stored id",
+		}}
+	}
+	return nil
 }
+
+func (c *Client) hasRandomDevice() bool { return c.options.Device == "" }
 
 func (c *Client) requestPush(ctx context.Context, request func(PushLink) error) error {
 	_, err := queryUntilAvailable(ctx, c, func(link PushLink) (struct{}, error) { return struct{}{}, request(link) })

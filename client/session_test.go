@@ -409,9 +409,6 @@ func TestLoginErrors(t *testing.T) {
 		s := new(scriptedNode)
 		_, err := Dial(t.Context(), s, Options{User: "a\tb"})
 		is(err, invitation.EndBadLogin)
-		s.refuse = []error{io.ErrClosedPipe}
-		_, err = Dial(t.Context(), s, Options{User: "alice"})
-		is(err, io.ErrClosedPipe)
 		s.refuse = []error{&EndError{End: invitation.EndUnauthorized}}
 		_, err = Dial(t.Context(), s, Options{User: "alice"})
 		is(err, invitation.EndUnauthorized)
@@ -433,7 +430,7 @@ func TestLoginErrors(t *testing.T) {
 		start = time.Now()
 		_, err = Dial(t.Context(), s, Options{User: "alice", DialTimeout: 3 * time.Second})
 		is(err, context.DeadlineExceeded)
-		if time.Since(start) != 3*time.Second || !s.lastLink().closed {
+		if took := time.Since(start); took < loginPatience || took > 2*loginPatience || !s.lastLink().closed {
 			t.Fatal("it waited for", time.Since(start))
 		}
 		ctx, cancel := context.WithCancel(t.Context())

@@ -42,7 +42,7 @@ type Tunneled struct {
 // Dial implements [Carrier].
 func (t *Tunneled) Dial(ctx context.Context, login invitation.Login, receiver Receiver) (Link, error) {
 	if t.Open == nil {
-		return nil, errors.New("client: a Tunneled without Open")
+		return nil, setupError{errors.New("client: a Tunneled without Open")}
 	}
 	t.once.Do(func() { t.settings.JSON, t.settings.Token = !t.Binary, t.Token })
 	return t.settings.logIn(ctx, login, func() (*socket, error) {

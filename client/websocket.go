@@ -125,7 +125,7 @@ func (s *WebSocket) codec() wire.Codec {
 func (s *WebSocket) Dial(ctx context.Context, login invitation.Login, receiver Receiver) (Link, error) {
 	s.once.Do(s.prepare)
 	if s.urlError != nil {
-		return nil, s.urlError
+		return nil, setupError{s.urlError}
 	}
 	return s.logIn(ctx, login, func() (*socket, error) { return s.open(ctx, receiver, connectionOf(ctx).urgent()) })
 }

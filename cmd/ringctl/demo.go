@@ -31,9 +31,10 @@ func runDemo(ctx context.Context, o *options, out io.Writer) error {
 	t := newTrace(out)
 	connect := func(name string) (*client.Client, error) {
 		user := invitation.User(name + "-" + suffix)
-		return client.Dial(ctx, carrier, client.Options{
+		c := client.New(carrier, client.Options{
 			User: user, Device: invitation.Device(name + "s-phone"), Observer: t.observer(invitation.User(name)),
 		})
+		return c, login(ctx, c, t) // a client that has not logged in needs no Close
 	}
 	alice, err := connect("alice")
 	if _, told := errors.AsType[invitation.End](err); told {

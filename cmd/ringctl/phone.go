@@ -85,7 +85,8 @@ func runPhone(ctx context.Context, o *options, in io.Reader, out io.Writer) erro
 // loginReportInterval is the time between two messages while the node asks to try the login again later.
 const loginReportInterval = 5 * time.Second
 
-// login logs in. As long as the node answers "try again later", login prints the reason and retries.
+// login logs in. As long as the node answers "try again later", login prints the reason and retries. If no
+// node answers, it gives up after loginReportInterval.
 func login(ctx context.Context, c *client.Client, t *trace) error {
 	for {
 		attempt, cancel := context.WithTimeout(ctx, loginReportInterval)

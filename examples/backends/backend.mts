@@ -12,11 +12,13 @@ const app = express();
 
 // REPLACE THIS with your app's login. Here everybody is who they claim to be.
 const userOf = (request: express.Request) => request.get("X-User");
+// The id of the user's sign-in. When the user signs out, pass it to api.endSession.
+const sessionOf = (request: express.Request) => request.get("X-Session");
 
 app.get("/token", async (request, response) => {
   const user = userOf(request);
   if (!user) return response.sendStatus(401);
-  return response.type("text").send(await signToken(user, { privateKey }));
+  return response.type("text").send(await signToken(user, { privateKey, session: sessionOf(request) }));
 });
 
 app.post("/orders/:order/ring", async (request, response) => {

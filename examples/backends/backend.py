@@ -25,9 +25,16 @@ def current_user() -> str:
     return request.headers.get("X-User") or abort(401)
 
 
+def current_session() -> str | None:
+    # REPLACE THIS with the id of the user's sign-in, which EndSession takes.
+    return request.headers.get("X-Session")
+
+
 @app.get("/token")
 def token() -> str:
     claims = {"sub": current_user(), "aud": "ringfleet", "exp": int(time.time()) + 3600}
+    if session := current_session():
+        claims["sid"] = session
     return jwt.encode(claims, private_key, algorithm="EdDSA")
 
 

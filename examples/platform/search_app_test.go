@@ -57,7 +57,7 @@ func (w *world) signIn(user string) *browser {
 		w.running.Go(b.keepSocket)
 	}
 	b.Client = client.New(carrier, client.Options{
-		User: invitation.User(user), Groups: true, RetryLogin: true, OnCall: b.keep,
+		User: invitation.User(user), Groups: true, OnCall: b.keep,
 		OnEvent: func(e client.Event) {
 			if e.Kind == client.SessionEnded {
 				b.told.Store(true)

@@ -11,10 +11,8 @@ import { startPhone } from "ringfleet/react-native";
 
 // A real app passes a function that gets a token from its server.
 const token = process.env.EXPO_PUBLIC_TOKEN;
-export const client = new Client(process.env.EXPO_PUBLIC_URL ?? "ws://127.0.0.1:8080", {
-  ...(token ? { token } : { user: "alice" }),
-  joinable: true,
-});
+const url = process.env.EXPO_PUBLIC_URL ?? "ws://127.0.0.1:8080";
+export const client = new Client(url, token ? { token } : { user: "alice" });
 
 export const phone = startPhone(
   client,

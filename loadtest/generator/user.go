@@ -15,6 +15,8 @@ import (
 
 // user is one user, with its client and the calls that it takes part in.
 type user struct {
+	stopLogin atomic.Pointer[context.CancelCauseFunc] // set during loginOnce
+
 	run      *Run
 	name     invitation.User
 	carrier  *rotatingCarrier
@@ -57,7 +59,7 @@ func (r *Run) newUser(name invitation.User, number uint64, options ...func(*clie
 func (u *user) login(ctx context.Context) error {
 	var err error
 	for range u.carrier.order {
-		if err = u.client.Login(ctx); err == nil {
+		if err = u.loginOnce(ctx); err == nil {
 			u.client.Connected() // returns once the observer has been called
 			return nil
 		}
@@ -66,6 +68,19 @@ func (u *user) login(ctx context.Context) error {
 		}
 	}
 	return u.run.options.accounts.locate(u.name, err)
+}
+
+// loginOnce is a Login that ends when a node cannot be reached, because the run has its own rounds and waits for that.
+func (u *user) loginOnce(ctx context.Context) error {
+	attempt, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	u.stopLogin.Store(&stop)
+	defer u.stopLogin.Store(nil)
+	err := u.client.Login(attempt)
+	if err != nil && attempt.Err() != nil && ctx.Err() == nil {
+		return fmt.Errorf("log in: %w", context.Cause(attempt))
+	}
+	return err
 }
 
 // loginUntil logs the user in, and retries until ctx is done. After a failed first attempt the user counts as
@@ -133,6 +148,11 @@ func (u *user) noteSession(o client.Observation) {
 		if u.reconnecting {
 			u.connectedTo.gained.Add(1)
 			u.reconnecting = false
+		}
+	case client.LoginAttemptFailed:
+		_, nodeAnswered := errors.AsType[invitation.End](o.Err)
+		if stop := u.stopLogin.Load(); stop != nil && !nodeAnswered {
+			(*stop)(o.Err)
 		}
 	case client.SessionReconnecting:
 		u.noteDisconnected()

@@ -17,7 +17,6 @@ struct Account: Codable {
         var configuration = Client.Configuration(urls: [URL(string: address)].compactMap { $0 })
         configuration.device = device
         configuration.token = { token.trimmingCharacters(in: .whitespacesAndNewlines) }
-        configuration.joinable = true
         return try Client(configuration)
     }
 }

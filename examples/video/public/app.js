@@ -26,7 +26,7 @@ async function api(name, user = client.user) {
 }
 
 /**
- * Keeps trying while the back end is down. The option retryLogin cannot do that, because a client needs the URLs.
+ * Keeps trying while the back end is down. A client's own retries cannot do that, because it needs the URLs.
  * @param {string} user
  */
 async function nodeUrls(user) {
@@ -48,7 +48,7 @@ async function newClient(user) {
   const urls = await nodeUrls(user);
   await client?.logout();
   const token = async () => (await api("login", user)).token;
-  client = new Client(urls, { user, token, joinable: true, retryLogin: true });
+  client = new Client(urls, { user, token });
   callScreen.client = client;
   client.on("change", render);
   client.on("connection", (state) => state === "connected" && sessionStorage.setItem("user", user));

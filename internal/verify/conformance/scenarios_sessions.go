@@ -50,9 +50,13 @@ func tokenRefused(s *scene) {
 
 func tokenFunctionFails(s *scene) {
 	alice := s.create(s.tested, "alice", calls)
-	alice.setTokens(func() command { return command{Error: "the back end is down"} })
-	alice.fails("TOKEN", command{Do: "login"})
-	alice.setTokens(func() command { return command{Token: s.site.token(alice.user, time.Hour)} })
+	failures := 2
+	alice.setTokens(func() command {
+		if failures--; failures >= 0 {
+			return command{Error: "the back end is down"}
+		}
+		return command{Token: s.site.token(alice.user, time.Hour)}
+	})
 	alice.login()
 }
 

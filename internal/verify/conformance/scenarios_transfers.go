@@ -50,9 +50,11 @@ func transferIsUnanswered(s *scene) {
 	s.require(cause == "MEMBER_BUSY", "the cause is %q, want MEMBER_BUSY", cause)
 	l.caller.say(l.callee, "still there")
 	carol.do(command{Do: "setDoNotDisturb"})
+	mark := bob.mark()
 	c := l.callee.transfer(carol)
 	l.caller.sees("left", l.callee)
 	c.do(command{Do: "hangUp", Ref: c.ref})
+	bob.do(command{Do: "hangUp", Ref: bob.awaitFrom(mark, event{Event: "incoming"}).Ref}) // the return
 	alice.ended("a", event{Reason: "HUNG_UP", By: "peer", NobodyCame: true})
 }
 
@@ -62,7 +64,7 @@ func transferReturns(s *scene) {
 	l := dial(alice, "a", bob).accept()
 	s.require(bob.do(command{Do: "returned", Ref: l.callee.ref}).From == "", "a plain call counts as returned")
 	mark := bob.mark()
-	bob.do(command{Do: "transfer", Ref: l.callee.ref, Callee: carol.user, Content: "for you", Returns: true})
+	bob.do(command{Do: "transfer", Ref: l.callee.ref, Callee: carol.user, Content: "for you"})
 	l.caller.sees("left", l.callee)
 	carol.do(command{Do: "hangUp", Ref: carol.awaitFrom(0, event{Event: "incoming"}).Ref})
 

@@ -2,6 +2,7 @@
 library;
 
 export 'src/call_audio.dart';
+export 'src/webrtc/abilities.dart';
 export 'src/webrtc/connect.dart';
 export 'src/webrtc/peer_connection.dart';
 export 'src/webrtc/signal.dart' show isSignal;

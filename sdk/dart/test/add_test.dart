@@ -1,4 +1,5 @@
 import 'package:ringfleet/ringfleet.dart';
+import 'package:ringfleet/webrtc.dart';
 
 import 'support/harness.dart';
 import 'support/scripted.dart';
@@ -21,6 +22,29 @@ Future<void> _answer(ScriptedNode node, Fields add, [String? state]) => node.say
 });
 
 void addTests() {
+  for (final (joinable, groups, announced) in [(null, null, true), (null, false, null), (false, null, null)]) {
+    test('add: media for groups after the login, with joinable: $joinable and groups: $groups', () async {
+      final node = ScriptedNode();
+      final client = Client(
+        'ws://node.test',
+        user: 'bob',
+        network: node,
+        clock: node.clock,
+        joinable: joinable,
+        groups: groups,
+      );
+      client.login().ignore();
+      await node.welcome();
+      final changes = <ConnectionChange>[];
+      client.connectionChanges.listen(changes.add);
+      handleGroups(client);
+      await node.clock.advance(const Duration(milliseconds: 10));
+      if (node.connects > 1) await node.welcome();
+      final login = node.sent('login').last;
+      expect([login['groups'], login['resume'], changes.length], [announced, announced, 0]);
+    });
+  }
+
   for (final (state, isAccepted) in [(null, false), ('CANCELED', false), ('ACCEPTED_BY_REMOTE', true)]) {
     _test('the answer $state to a cancel is the outcome', (node, call) async {
       final outcome = call.add('carol');

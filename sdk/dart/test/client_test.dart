@@ -219,7 +219,9 @@ void clientTests() {
     });
     final address = '127.0.0.1:${server.port}';
     Future<void> check(String url, String advice) async {
-      final error = await failure<RingfleetException>(Client(url, user: 'bob').login);
+      final client = Client(url, user: 'bob')..login().ignore();
+      final error = (await client.connectionChanges.firstWhere((change) => change.error != null)).error!;
+      await client.close();
       expect((error.code, error.message.endsWith(advice)), (ErrorCode.unreachable, true), error.message);
     }
 

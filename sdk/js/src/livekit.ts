@@ -14,6 +14,7 @@ import { soundsOf, statsReporter } from "./livekit/stats.js";
 import { afterWith } from "./platform/clock.js";
 import type { TimerFunctions } from "./platform/clock.js";
 import { watchMicrophone } from "./webrtc/microphone.js";
+import { warnOfUnknownOptions } from "./wire/options.js";
 
 export type { LiveKitRoom };
 
@@ -96,6 +97,7 @@ function subscriptionsOf(room: LiveKitRoom) {
  */
 export function connectRoom<R extends LiveKitRoom>(call: Call, room: R, options: RoomOptions = {}): R {
   const { publish = publishDevices, onError = (error) => console.error("ringfleet: LiveKit:", error) } = options;
+  warnOfUnknownOptions("connectRoom", options, ["publish", "onError", "timers"]);
   const after = afterWith(options.timers);
   const { localParticipant: self } = room;
   const hold = holdOf(room, onError);

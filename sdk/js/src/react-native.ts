@@ -5,6 +5,7 @@
  */
 
 import type { Client } from "./api/client.js";
+import { announceScreen } from "./calls/abilities.js";
 import { isOver } from "./calls/call.js";
 import type { Call } from "./calls/call.js";
 import { isSeated } from "./calls/members.js";
@@ -21,6 +22,7 @@ import { startPushes } from "./react-native/pushes.js";
 import type { PushApps } from "./react-native/pushes.js";
 import { newScreen } from "./react-native/screen.js";
 import { serviceUpdates } from "./react-native/service.js";
+import { warnOfUnknownOptions } from "./wire/options.js";
 import type { RingfleetError } from "./wire/outcome.js";
 
 export type { NativeModules, PushApps };
@@ -63,10 +65,14 @@ const android17 = 37;
 
 /**
  * Shows the calls of a client on the system's screen, connects their media, and logs in whenever the app comes to the
- * foreground. Call it while the app's entry file loads, because a push starts the app without any component.
+ * foreground. Call it while the app's entry file loads, because a push starts the app without any component. It turns
+ * on the client's options `groups` and `joinable`, unless the app has set them to false.
  */
 export function startPhone(client: Client, modules: NativeModules, options: PhoneOptions = {}): Phone {
   const { push = {}, texts = {}, onError = (error) => console.error("ringfleet:", error) } = options;
+  warnOfUnknownOptions("startPhone", options, ["push", "texts", "onError"]);
+  warnOfUnknownOptions("startPhone's push", push, ["ios", "android", "sandbox"]);
+  announceScreen(client);
   const { AppState, Calls, Notifications, PermissionsAndroid, Platform } = modules;
   const media = new Map<Call | undefined, Media>();
   const listeners = new Set<() => void>();
@@ -166,7 +172,7 @@ export function startPhone(client: Client, modules: NativeModules, options: Phon
   const logIn = async () => {
     hasReportedAttempt = false;
     // The node may be in the local network, so the question cannot wait for the login.
-    await Promise.all([client.login({ retry: true }), askForLocalNetwork()]);
+    await Promise.all([client.login(), askForLocalNetwork()]);
     await askForNotifications();
   };
   const loginFailed = (error: RingfleetError) => error.code === "LOGGED_OUT" || onError(error);

@@ -176,6 +176,7 @@ export function createInstance(address: string, config: RtmConfig = {}, ..._area
     user: "",
     device: "rtm-" + randomKey(),
     WebSocket: config.WebSocket,
+    retriesLogin: false,
     token: () => token,
     refused() {
       const renewable = client.listenerCount("TokenExpired") > 0;

@@ -91,7 +91,10 @@ export async function disableWebPush(client: Client, app?: string): Promise<void
   if (!subscription) return;
   const found = client.connection === "connected" ? findApp(client, app) : undefined;
   const removed = found && client.unregisterPush({ app: found.name, token: subscription.endpoint });
-  await Promise.all([subscription.unsubscribe(), removed]);
+  const [unsubscribed] = await Promise.all([subscription.unsubscribe(), removed]);
+  const stillRings = !unsubscribed && !removed && !!(await registration?.pushManager.getSubscription());
+  if (stillRings)
+    throw new RingfleetError("UNAVAILABLE", "the browser keeps its subscription, and no node is connected");
 }
 
 /** Whether the worker's first answer to the last `receiveWebPushes` was about a click. */

@@ -62,6 +62,9 @@ for (const file of ["backend.mts", "backend.py"]) {
     const node = await startNode(t, apiPort, port);
     const [getToken, ring] = commands("curl").replaceAll(":8000/", `:${port}/`).split("\n");
 
+    const [, claims] = (await shell(`${getToken!} -H 'X-Session: 7'`)).split(".");
+    assert.match(Buffer.from(claims!, "base64url").toString(), /"sid":"7"/);
+
     const rang = await answerCalls(t, node, await shell(getToken!));
     const { id } = JSON.parse(await shell(ring!)) as { id: string };
     await until(() => lines().includes(`${id} accepted`));

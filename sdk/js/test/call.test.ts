@@ -611,3 +611,42 @@ test("a shared track stays disabled until all of its calls are unmuted", async (
   await settled();
   assert.equal(track.enabled, true);
 });
+
+function microphone() {
+  const track = { kind: "audio", enabled: true, readyState: "live", getSettings: () => ({}) };
+  return Object.assign(track, { stop: () => (track.readyState = "ended") });
+}
+
+test("the last of two calls that share a microphone stops it", async () => {
+  const track = microphone();
+  const [{ call: first }, { call: next }] = [await talking(), await talking()];
+  connect(first, sending(track));
+  connect(next, sending(track));
+  void first.hangUp();
+  await pass(5000);
+  assert.deepEqual([track.readyState, track.enabled], ["live", true]);
+  void next.hangUp();
+  await settled();
+  assert.equal(track.readyState, "ended");
+});
+
+for (const [name, shares, readyState] of [
+  ["keeps a microphone that the next call then sends", true, "live"],
+  ["stops its microphone once the next call has another", false, "ended"],
+] as const)
+  test(`a call that ends ${name}`, async () => {
+    const track = microphone();
+    const { call: first, client } = await talking();
+    connect(first, sending(track));
+    const next = client.call("carol");
+    void first.hangUp();
+    await pass(1000);
+    assert.equal(track.readyState, "live");
+    connect(next, sending(shares ? track : microphone()));
+    next.reportMedia(true);
+    await settled();
+    assert.equal(track.readyState, readyState);
+    void next.hangUp();
+    await settled();
+    assert.equal(track.readyState, "ended");
+  });

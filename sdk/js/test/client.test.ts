@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { afterEach, beforeEach, mock, test } from "node:test";
 import { Client, RingfleetError } from "../src/index.js";
 import type { InviteOptions } from "../src/index.js";
-import { FakeSocket, offer, settled, stopClock, world } from "./fake.js";
+import { FakeSocket, loginOnce, offer, settled, stopClock, world } from "./fake.js";
 
 let advance: (ms: number) => Promise<void>;
 beforeEach(() => {
@@ -174,15 +174,11 @@ test("a WebSocket that the platform refuses is no fault of the token", async () 
 
 test("a connect that fails with an error and no close event is reported at once", async () => {
   const { client, socket } = world();
-  const login = client.login();
+  const cause = /^no node answers at ws:\/\/node.test\/v1\/connect: connect ECONNREFUSED$/;
+  const failed = assert.rejects(loginOnce(client), code("UNREACHABLE", cause));
   await settled();
   socket().onerror?.({ message: "connect ECONNREFUSED" });
-  await settled();
-  assert.equal(client.connection, "disconnected");
-  await assert.rejects(
-    login,
-    code("UNREACHABLE", /^no node answers at ws:\/\/node.test\/v1\/connect: connect ECONNREFUSED$/),
-  );
+  await failed;
 });
 
 test("a decline is sent whatever its text is", async () => {

@@ -12,6 +12,7 @@ import { inviteGroup } from "../src/group.js";
 import { newMissed } from "../src/missed.js";
 import { createInstance } from "../src/rtm.js";
 import type { SocketConstructor } from "../src/platform/socket.js";
+import { loginOnce } from "./fake.js";
 import { TestNode } from "./node.js";
 import { logout, nextConnection, phone, until } from "./phone.js";
 
@@ -114,9 +115,10 @@ test("both have the client's checks and endings, and work together and with ring
 
   const other = newMissed({ WebSocket: BaseSocket });
   const nowhere = phone({ url: `${node.url}/nowhere` }, "erin", { WebSocket: other.WebSocket });
-  await Promise.all(
-    [other.calls(), nowhere.client.login()].map((done) => assert.rejects(done, { code: "UNREACHABLE" })),
-  );
+  await Promise.all([
+    assert.rejects(loginOnce(nowhere.client), { code: "UNREACHABLE" }),
+    assert.rejects(other.calls(), { code: "LOGGED_OUT" }),
+  ]);
 });
 
 test("inviteGroup and joinCrossing", async () => {

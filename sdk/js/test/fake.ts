@@ -2,7 +2,7 @@
 
 import { mock } from "node:test";
 import { Client } from "../src/index.js";
-import type { Call, ClientFrame, ClientOptions, ServerFrame } from "../src/index.js";
+import type { Call, ClientFrame, ClientOptions, RingfleetError, ServerFrame } from "../src/index.js";
 
 export class FakeSocket {
   onopen: (() => void) | null = null;
@@ -51,6 +51,18 @@ export class FakeSocket {
 export async function settled(): Promise<void> {
   for (let i = 0; i < 20; i++) await Promise.resolve();
 }
+
+/** Logs in, and rejects with the first failure instead of waiting for further attempts. */
+export const loginOnce = (client: Client): Promise<void> =>
+  new Promise((resolve, reject: (error: RingfleetError) => void) => {
+    const unlisten = client.on("connection", (state, error) => {
+      if (state !== "connecting" || !error) return;
+      unlisten();
+      reject(error);
+      void client.logout();
+    });
+    client.login().then(resolve, reject);
+  });
 
 export interface World {
   readonly client: Client;

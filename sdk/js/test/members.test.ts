@@ -127,7 +127,7 @@ describe("group calls", { concurrency: true }, () => {
     assert.equal((await ringing).outcome, "canceled");
     await assert.rejects(a.add("nobody"), { cause: "NO_SUCH_CALL" });
     for (const call of await connect(alice, carol))
-      await assert.rejects(call.add(bob.user), { cause: "GROUPS_UNSUPPORTED" });
+      await assert.rejects(call.add(bob.user), { cause: "GROUPS_UNSUPPORTED", message: /group calls/ });
   });
 
   test("an open call keeps ringing after the first accept, and a member returns to it", async (t) => {

@@ -17,7 +17,7 @@ const [first, second] = ["1".repeat(25) + "0", "2".repeat(25) + "0"];
 const ring = { kind: "ring", invitation: first, caller: "bob", caller_name: "Bob", video: "true" };
 
 function start(t: TestContext, device: ReturnType<typeof newDevice>) {
-  const w = world({ joinable: true });
+  const w = world();
   const errors: unknown[] = [];
   const push = { ios: "app", android: "app" };
   const phone = startPhone(w.client, device.modules, { push, onError: (error) => errors.push(error) });
@@ -293,6 +293,7 @@ for (const refusal of ["throws", "silent"] as const)
     assert.equal(w.errors.splice(0).length, refusal === "throws" ? 1 : 0);
     Object.assign(device, { refusal: undefined });
     await w.after(device.system.calls.answerCall(w.id()));
+    await w.online();
     await w.after(pass(10_000));
     assert.equal(device.service, "phoneCall");
   });

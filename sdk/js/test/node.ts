@@ -45,6 +45,9 @@ export async function freePort(): Promise<number> {
 export class TestNode {
   private process: ChildProcess | undefined;
 
+  /** The working directory, in which a node with tokens keeps its store and its ticket key. */
+  private readonly folder = mkdtempSync(join(tmpdir(), "ringfleet-js-"));
+
   /** The port of the admin address. */
   admin = 0;
 
@@ -102,6 +105,7 @@ export class TestNode {
     const addresses = { client: this.port, admin: this.admin, peer: await freePort() };
     const flags = Object.entries(addresses).flatMap(([name, port]) => [`--${name}-address`, `127.0.0.1:${port}`]);
     this.process = spawn(nodeBinary(), [...flags, "--gossip-address", "off", "--api-address", "off", ...this.flags], {
+      cwd: this.folder,
       env: {},
       stdio: ["ignore", "ignore", "inherit"],
     });

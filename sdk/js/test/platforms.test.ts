@@ -14,6 +14,7 @@ import { Client } from "../src/index.js";
 import type { Invitation } from "../src/index.js";
 import { createInstance } from "../src/rtm.js";
 import type { LocalInvitation } from "../src/rtm.js";
+import { loginOnce } from "./fake.js";
 import { freePort, TestNode } from "./node.js";
 import { logout, nextConnection, phone, until } from "./phone.js";
 import type { Phone } from "./phone.js";
@@ -123,7 +124,7 @@ test("React Native: its WebSocket, no crypto, no URL, no events of a page", asyn
   const { Client: NativeClient } = (app as { ringfleet: { Client: typeof Client } }).ringfleet;
 
   const unreachable = new NativeClient(`ws://127.0.0.1:${await freePort()}`, { user: "native" });
-  await assert.rejects(unreachable.login(), { code: "UNREACHABLE" });
+  await assert.rejects(loginOnce(unreachable), { code: "UNREACHABLE" });
 
   const client = new NativeClient(node.url, { user: "native" });
   await client.login();

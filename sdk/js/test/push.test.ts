@@ -105,7 +105,7 @@ test("the call outlasts a login that fails, and the client tries again", async (
   const call = w.client.expect(ring());
   await settled();
   await w.socket().lose();
-  assert.deepEqual([w.client.connection, call.state], ["disconnected", "ringing"]);
+  assert.deepEqual([w.client.connection, call.state], ["connecting", "ringing"]);
   await pass(2_000);
   const socket = await w.welcome(welcome);
   await socket.say(offer(id));

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { afterEach, beforeEach, mock, test } from "node:test";
 import type { ClientOptions } from "../src/index.js";
-import { offer, settled, stopClock, world } from "./fake.js";
+import { loginOnce, offer, settled, stopClock, world } from "./fake.js";
 
 let pass: (ms: number) => Promise<void>;
 beforeEach(() => void (pass = stopClock()));
@@ -57,7 +57,7 @@ test("suspend closes the connection, and a call opens it again, without a timer"
 
 test("the cause of a failed connect comes from the close event", async () => {
   const w = world();
-  const failed = assert.rejects(w.client.login(), { code: "UNREACHABLE", message: /CLEARTEXT/ });
+  const failed = assert.rejects(loginOnce(w.client), { code: "UNREACHABLE", message: /CLEARTEXT/ });
   await settled();
   w.socket().onerror?.({});
   await w.socket().lose(1006, "CLEARTEXT communication is not permitted");

@@ -9,6 +9,7 @@ import { WebSocket } from "ws";
 import { Client } from "../src/index.js";
 import type { IncomingInvitation, RingfleetError } from "../src/index.js";
 import { createInstance } from "../src/rtm.js";
+import { loginOnce } from "./fake.js";
 import { freePort, TestNode } from "./node.js";
 import { logout, phone, until } from "./phone.js";
 import { signToken, tokenFlags } from "./tokens.js";
@@ -101,7 +102,7 @@ test("a token that stays expired ends the session in the end, and a first login 
 
 test("the platform's own WebSocket reports a closed port at once, and a wrong path by its name", async () => {
   const platform = "WebSocket" in globalThis ? {} : { WebSocket };
-  const login = (url: string) => new Client(url, { token: valid("frank"), ...platform }).login();
+  const login = (url: string) => loginOnce(new Client(url, { token: valid("frank"), ...platform }));
   await assert.rejects(login(`ws://127.0.0.1:${await freePort()}`), { code: "UNREACHABLE" });
   await assert.rejects(login(`${node.url}/ring`), {
     code: "UNREACHABLE",

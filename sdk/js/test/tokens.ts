@@ -17,7 +17,7 @@ export function tokenFlags(): string[] {
 /** A token for a user that expires after some seconds, signed with the node's key or with another. */
 export function signToken(user: string, seconds: number, key = secret, more = {}): string {
   const part = (value: object) => Buffer.from(JSON.stringify(value)).toString("base64url");
-  const claims = { sub: user, exp: Math.floor(Date.now() / 1000) + seconds, ...more };
+  const claims = { sub: user, aud: "ringfleet", exp: Math.floor(Date.now() / 1000) + seconds, ...more };
   const text = `${part({ alg: "HS256", typ: "JWT" })}.${part(claims)}`;
   return `${text}.${createHmac("sha256", key).update(text).digest("base64url")}`;
 }

@@ -21,7 +21,7 @@ const pageFor = (url: string) => `<!doctype html><meta charset="utf-8"><ringflee
     onerror = (message) => errors.push(message);
     onunhandledrejection = ({ reason }) => errors.push(String(reason));
     var element = document.querySelector("ringfleet-call");
-    var client = new ringfleet.Client("${url}", { user: "bob", groups: true, retryLogin: true });
+    var client = new ringfleet.Client("${url}", { user: "bob" });
     if (!location.search) element.client = client;
     else client.on("call", (call) => call.accept());
     client.login();

@@ -32,7 +32,6 @@ final class Device {
         configuration.callWaiting = command.flag("callWaiting")
         configuration.joinable = command.flag("joinable")
         configuration.groups = command.flag("groups")
-        configuration.retryLogin = command.flag("retryLogin")
         if command.flag("tunnel") { configuration.transport = Tunneled() }
         if let script {
             configuration.clock = script
@@ -88,8 +87,7 @@ final class Device {
             return try await adding.result(in: call).fields
         case "transfer":
             let call = try find(ref, in: calls)
-            let (callee, returns) = (command["callee"], command.flag("returns"))
-            try await call.beginTransfer(callee, content: command["content"], returns: returns).result(in: call)
+            try await call.beginTransfer(command["callee"], content: command["content"]).result(in: call)
         case "takeBack":
             let call = try find(ref, in: calls)
             try await call.beginTakeBack().result(in: call)

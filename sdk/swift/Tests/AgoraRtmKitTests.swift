@@ -39,8 +39,9 @@ struct AgoraRtmKitTests {
     }
 
     @Test func aLoginElsewhereAbortsTheSession() async throws {
-        let first = try await OldApp.loggedIn("alice")
-        let second = try #require(AgoraRtmKit(appId: try await TestNode.url().absoluteString, delegate: nil))
+        let url = try await TestNode.url("--device-policy=single")
+        let first = try await OldApp.loggedIn("alice", at: url)
+        let second = try #require(AgoraRtmKit(appId: url.absoluteString, delegate: nil))
         #expect(await second.login(byToken: nil, user: first.user) == .ok)
         try await first.hears("aborted(remoteLogin)")
         #expect(await second.logout() == .ok)

@@ -216,6 +216,10 @@ struct ClientTests {
 
     @Test func aRefusedUpgradeNamesItsStatus() async throws {
         let client = try Client(url: try await TestNode.url().appendingPathComponent("wrong"), user: "alice")
-        await #expect { try await client.login() } throws: { "\($0)".contains("HTTP status 404") }
+        let changes = client.connectionChanges
+        client.beginLogin()
+        let error = await changes.first { @Sendable in $0.error != nil }?.error
+        #expect(error?.message.contains("HTTP status 404") == true)
+        await client.logout()
     }
 }

@@ -23,12 +23,10 @@ type Command struct {
 	Listen       string   `json:"listen,omitempty"` // "call" or "invitation"; also of listen
 	Messages     bool     `json:"messages,omitempty"`
 	Consulted    bool     `json:"consulted,omitempty"`
-	Returns      bool     `json:"returns,omitempty"`
 	CallWaiting  bool     `json:"callWaiting,omitempty"`
 	JoinCrossing bool     `json:"joinCrossing,omitempty"`
 	Joinable     bool     `json:"joinable,omitempty"`
 	Groups       bool     `json:"groups,omitempty"`
-	RetryLogin   bool     `json:"retryLogin,omitempty"`
 	Name         string   `json:"name,omitempty"`
 	Picture      string   `json:"picture,omitempty"`
 	Scripted     bool     `json:"scripted,omitempty"`

@@ -55,7 +55,7 @@ func newApp(h *host, c command) *app {
 	options := client.Options{
 		User: invitation.User(c.User), Device: invitation.Device(c.Device), CallWaiting: c.CallWaiting,
 		Observer: a.observe, Profile: invitation.Profile{Name: c.Name, Picture: c.Picture}, Joinable: c.Joinable,
-		Groups: c.Groups, RetryLogin: c.RetryLogin,
+		Groups: c.Groups,
 	}
 	if h.script != nil {
 		fake := network{h.script, a.name}

@@ -64,7 +64,7 @@ func (a *app) transfer(ctx context.Context, c command) error {
 	if !ok {
 		return fmt.Errorf("%w: there is no call %q", errCommand, c.Ref)
 	}
-	return call.Transfer(ctx, invitation.User(c.Callee), client.CallOptions{Content: c.Content, Returns: c.Returns})
+	return call.Transfer(ctx, invitation.User(c.Callee), client.CallOptions{Content: c.Content})
 }
 
 func (a *app) takeBack(ctx context.Context, c command) error {

@@ -167,8 +167,6 @@ function newPhone(user, side) {
   const client = new Client(location.origin, {
     user,
     name: (alone && wishes.get("name")) || undefined,
-    groups: true,
-    retryLogin: true,
     WebSocket: network.WebSocket,
     observe(step) {
       if (step.type === "sent" || step.type === "received") logFrame(side, step);

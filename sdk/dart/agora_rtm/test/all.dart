@@ -16,7 +16,7 @@ Future<void> main(List<String> filters) async {
   _scriptedTests();
   _version11Tests();
   _interfaceTests();
-  _node = await TestNode.start();
+  _node = await TestNode.start(flags: (_) => ['--device-policy', 'single']);
   await runTests(filters);
   await _node.stop();
 }

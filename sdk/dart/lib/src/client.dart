@@ -59,10 +59,9 @@ interface class Client {
   /// With [joinable] in both apps, a call can outlive a restart and move to another device. The app must then connect
   /// its media again after each event of [LastingCall.peerJoins].
   ///
-  /// With [groups] in all apps, a call can have more than two users. It includes [joinable].
+  /// With [groups] in all apps, a call can have more than two users, and can be transferred. It includes [joinable].
   ///
-  /// With [retryLogin], [login] tries again while no node can be reached or [token] fails. [connectionChanges] reports
-  /// each failure. A login that a node rejects for good still fails.
+  /// `Talks` of the package ringfleet_webrtc handles both, so it turns them on unless you pass false.
   Client(
     String url, {
     Iterable<String> moreUrls = const [],
@@ -76,12 +75,12 @@ interface class Client {
     FutureOr<String> Function()? freshToken,
     String name = '',
     String picture = '',
-    bool joinable = false,
-    bool groups = false,
-    bool retryLogin = false,
+    bool? joinable,
+    bool? groups,
   }) {
     if (user != null) checkUser('user', user);
     if (device != null) checkDevice(device);
+    _ownsRegistration = device != null;
     _session = Session(
       urls: [url, ...moreUrls].map(nodeAddress).toList(),
       user: user ?? '',
@@ -95,7 +94,7 @@ interface class Client {
         _changes.add(null);
       },
     );
-    sessionOf[this] = _session..retryLogin = retryLogin;
+    sessionOf[this] = _session;
     final limits = MessageLimits(_session);
     _board = Switchboard(
       _invitations,
@@ -123,6 +122,9 @@ interface class Client {
   late final _dialing = Dialing._(_board, video: false);
   late final _joins = Joins(_board.phone, _invitations, _queries);
   late final _busy = Busy(_session);
+
+  /// Whether the nodes have the app's push registration, if there is one, under [device].
+  late bool _ownsRegistration;
 
   /// The user's id. From the login on, it is the id that the node has confirmed.
   String get user => _session.user;
@@ -162,7 +164,12 @@ interface class Client {
   /// Emits an event whenever [connection], [calls], [invitations] or one of their elements has changed.
   Stream<void> get changes => _changes.stream;
 
-  /// Logs in, and fails if the first connection does. From then on the client reconnects by itself.
+  /// Logs in. From then on the client reconnects by itself.
+  ///
+  /// It tries again while no node can be reached or the token function fails. [connectionChanges] reports each failure,
+  /// and the log gets each new cause. A Flutter app or a page waits until the login succeeds. In any other program the
+  /// first failure after 15 seconds fails the login, so that a script with a wrong URL ends. A login that a node rejects
+  /// for good fails at once.
   ///
   /// During a session it does the same as [networkChanged].
   Future<void> login() => _session.login();
@@ -261,14 +268,28 @@ interface class Client {
   ///
   /// [app] is one of [pushApps]. Set [sandbox] for an APNs token of a debug build, and [fid] for a Firebase
   /// installation id.
-  Future<void> registerPush({required String app, required String token, bool sandbox = false, bool fid = false}) =>
-      _queries.ask(QueryKind.registerPush, () => {'app': app, 'token': token, 'sandbox': sandbox, 'fid': fid});
+  Future<void> registerPush({
+    required String app,
+    required String token,
+    bool sandbox = false,
+    bool fid = false,
+  }) async {
+    await _queries.ask(QueryKind.registerPush, () => {'app': app, 'token': token, 'sandbox': sandbox, 'fid': fid});
+    _ownsRegistration = true;
+  }
 
   /// Removes the registrations of this device, or only the one for [app]. Await it before the user's last [logout].
   ///
-  /// With [token] it also finds a registration that was made under another device name.
-  Future<void> unregisterPush({String? app, String? token}) =>
-      _queries.ask(QueryKind.unregisterPush, () => {'app': app, 'token': token});
+  /// With [token] it also finds a registration that was made under another device name. Without it, the method fails with
+  /// [ErrorCode.invalidArgument] if [device] is random and this client has registered nothing.
+  Future<void> unregisterPush({String? app, String? token}) async {
+    await _queries.ask(QueryKind.unregisterPush, () => {'app': app, 'token': token});
+    if (_ownsRegistration || (token ?? '').isNotEmpty) return;
+    throw invalid(
+      'unregisterPush cannot find a registration from an earlier start of the app, because the device id is random: '
+      "pass the registration's app and token, or give the client a stored device id",
+    );
+  }
 
   /// Sends a text to the connected devices of a user, without a call.
   ///

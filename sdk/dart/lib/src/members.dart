@@ -131,14 +131,9 @@ extension GroupCall on Call {
   /// If it fails, this user stays in the call. Besides the errors of [add] it has the causes `MEMBER_BUSY` and
   /// `NOT_RINGING`, and the code [ErrorCode.timeout] after 15 seconds.
   ///
-  /// With [returns], this user rings again if nobody takes the call. That call has [returned].
-  Future<void> transfer(
-    String user, {
-    String content = '',
-    Duration? expire,
-    Duration? noResponse,
-    bool returns = false,
-  }) async => _membership.transfer(user, _terms(content, expire, noResponse), returns: returns);
+  /// This user rings again if nobody takes the call. That call has [returned].
+  Future<void> transfer(String user, {String content = '', Duration? expire, Duration? noResponse}) async =>
+      _membership.transfer(user, _terms(content, expire, noResponse));
 
   /// Stops the ring of this call's [transfer]. The call then rings here as a new call with [returned].
   ///

@@ -20,8 +20,8 @@ final class Switchboard implements InvitationObserver {
     Queries queries,
     MessageLimits limits, {
     required bool callWaiting,
-    required bool joinable,
-    required bool groups,
+    required bool? joinable,
+    required bool? groups,
     required this.changes,
   }) {
     _invitations.observer = this;
@@ -30,8 +30,8 @@ final class Switchboard implements InvitationObserver {
       queries,
       limits,
       callWaiting: callWaiting,
-      joinable: joinable || groups,
-      groups: groups,
+      wantsJoins: joinable,
+      wantsGroups: groups,
       onChange: () => changes.add(null),
       onTurnedAway: turnedAway,
     );

@@ -24,7 +24,6 @@ final class Device {
       callWaiting: create.flag('callWaiting'),
       joinable: create.flag('joinable'),
       groups: create.flag('groups'),
-      retryLogin: create.flag('retryLogin'),
       network: network,
       clock: clock,
     );
@@ -97,7 +96,7 @@ final class Device {
         );
       case 'transfer':
         final (call, content) = (_refs[ref] as Call, command.text('content'));
-        await call.transfer(command.text('callee'), content: content, returns: command.flag('returns'));
+        await call.transfer(command.text('callee'), content: content);
       case 'takeBack':
         await (_refs[ref] as Call).takeBack();
       case 'returned':

@@ -1,5 +1,6 @@
 import { countDown, doNotDisturbRequests } from "../session/availability.js";
 import type { DoNotDisturb, TurnedAway } from "../session/availability.js";
+import { newAbilities, onScreen } from "../calls/abilities.js";
 import type { Call, CallOptions, IncomingCall } from "../calls/call.js";
 import { randomKey } from "../invitations/table.js";
 import type { InvitationRecord, InvitationState } from "../invitations/table.js";
@@ -23,6 +24,7 @@ import { queryHistory } from "./recent-calls.js";
 import type { PresenceDetails } from "./presence.js";
 import { presenceDetails } from "./presence.js";
 import type { RecentCalls } from "./recent-calls.js";
+import { warnOfUnknownOptions } from "../wire/options.js";
 import { RingfleetError } from "../wire/outcome.js";
 import { limitProfile } from "../wire/profile.js";
 import type { TimerFunctions } from "../platform/clock.js";
@@ -75,17 +77,16 @@ export interface ClientOptions {
    */
   callWaiting?: boolean;
   /**
-   * Lets a call outlive a reload or a restart and move to another device, if the other user's app sets it too. The app
-   * must then handle the events `rejoined` of the client and `peerJoined` of a call.
+   * Lets a call outlive a reload or a restart and move to another device, if the other user's app is joinable too. The
+   * element and `startPhone` turn it on unless it is false. An app with its own screen sets it if it handles the events
+   * `rejoined` of the client and `peerJoined` of a call.
    */
   joinable?: boolean;
-  /** Lets calls have more than two users, if the apps of all members set it. It includes `joinable`. */
-  groups?: boolean;
   /**
-   * Makes `login` try again while no node can be reached or the token function fails. The event `connection` reports each
-   * failure with the state `connecting`. A login that a node rejects for good, such as UNAUTHORIZED, still fails.
+   * Lets calls have more than two users and be transferred, if the apps of all members allow it. It includes `joinable`.
+   * The element and `startPhone` turn it on unless one of the two options is false.
    */
-  retryLogin?: boolean;
+  groups?: boolean;
   /** Called with every frame and every change of state. */
   observe?: (step: Step) => void;
 }
@@ -113,7 +114,7 @@ export interface Client {
   /** The user id that the node confirmed at the login. It stays the same until the session ends. */
   readonly user: string;
   readonly device: string;
-  /** Whether the client has the option `joinable` or `groups`, which {@link Client.join} needs. */
+  /** Whether the option `joinable` or `groups` is on, which {@link Client.join} needs. */
   readonly joinable: boolean;
   /** The client reconnects by itself until the session ends; then it is `disconnected`. */
   readonly connection: ConnectionState;
@@ -124,12 +125,15 @@ export interface Client {
   /** The apps that a device may register for. Empty without a session, and if the nodes send no pushes. */
   readonly pushApps: readonly PushApp[];
   /**
-   * Logs in. Rejects with a {@link RingfleetError} if the node rejects the login or, without the option `retryLogin`, if
-   * the first connection fails. `retry` changes that option, for a call screen that has not made the client.
+   * Logs in, and tries again while no node can be reached or the token function fails. The event `connection` reports
+   * each failure with the state `connecting`, and the console gets each new cause. A page or an app waits until the
+   * login succeeds. In Node.js the first failure after 15 s rejects the promise, so that a script with a wrong URL ends.
+   *
+   * Rejects with a {@link RingfleetError} if the node rejects the login for good, for example as UNAUTHORIZED.
    * Aborting `signal` gives up the login. After a successful login the client reconnects by itself. During a session it
    * does the same as {@link Client.reconnect}.
    */
-  login(options?: { signal?: AbortSignal; retry?: boolean }): Promise<void>;
+  login(options?: { signal?: AbortSignal }): Promise<void>;
   /** Ends the session, and cancels the invitations that this client has sent. */
   logout(): Promise<void>;
   /**
@@ -175,7 +179,9 @@ export interface Client {
   registerPush(registration: PushRegistration): Promise<void>;
   /**
    * Removes one registration of the user, or, without an argument, all registrations that were made under this client's
-   * `device`. Call it when the user signs out, and wait for it before `logout`.
+   * `device`. Call it when the user signs out, and wait for it before `logout`. Without an argument it rejects with
+   * INVALID_ARGUMENT if `device` is random and this client has registered nothing, because it then cannot find the
+   * registration of an earlier start.
    */
   unregisterPush(registration?: Pick<PushRegistration, "app" | "token">): Promise<void>;
   /**
@@ -262,8 +268,26 @@ interface Terms extends Omit<GroupOptions, "open"> {
  */
 const missedTimeoutMs = 30_000;
 
+const clientOptions = [
+  "token",
+  "freshToken",
+  "name",
+  "picture",
+  "timers",
+  "user",
+  "device",
+  "WebSocket",
+  "callWaiting",
+  "joinable",
+  "groups",
+  "observe",
+] as const;
+
+const inviteOptions = ["content", "channelId", "video", "expireMs", "noResponseMs", "signal"] as const;
+
 const newClient = (url: string | readonly string[], options: ClientOptions = {}) => {
   const { user = "", device = "js-" + randomKey(), token, freshToken, observe = () => undefined } = options;
+  warnOfUnknownOptions("Client", options, clientOptions);
   if (user) checkId("user", user);
   checkDevice(device);
 
@@ -339,7 +363,9 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     events.emit("change");
   };
 
-  let retriesLogin = !!options.retryLogin;
+  let hasScreen = false;
+  const abilities = newAbilities(options, () => hasScreen);
+
   const session = newSession({
     urls: checkUrls(url),
     user,
@@ -347,8 +373,8 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     WebSocket: options.WebSocket,
     timers: options.timers,
     profile: limitProfile(options),
-    groups: options.groups,
-    retriesLogin: () => retriesLogin,
+    groups: abilities.groups,
+    retriesLogin: true,
     token(refused) {
       const source = (refused && freshToken) || token;
       return typeof source === "function" ? source() : source;
@@ -393,7 +419,7 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     },
   });
 
-  const callOptions = { session, callWaiting: !!options.callWaiting, joinable: !!(options.joinable || options.groups) };
+  const callOptions = { session, callWaiting: !!options.callWaiting, joinable: abilities.joinable };
 
   const phone = newPhone({
     ...crossingHost,
@@ -474,8 +500,9 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
   const doNotDisturb = doNotDisturbRequests(asker("do not disturb"));
 
   // A push token may arrive while the login is in progress.
-  const pushes = pushRequests((query) =>
-    connection === "connecting" ? session.queries.ask(query) : asker("a push registration")(query),
+  const pushes = pushRequests(
+    (query) => (connection === "connecting" ? session.queries.ask(query) : asker("a push registration")(query)),
+    options.device === undefined,
   );
 
   /**
@@ -509,12 +536,15 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     get invitations() {
       return invitations;
     },
-    joinable: callOptions.joinable,
+    get joinable() {
+      return abilities.joinable();
+    },
     get pushApps() {
       return session.pushApps();
     },
-    login({ signal, retry = retriesLogin } = {}) {
-      retriesLogin = retry;
+    login(terms = {}) {
+      warnOfUnknownOptions("login", terms, ["signal"]);
+      const { signal } = terms;
       const done = login(signal);
       whenAborted(signal, () => {
         if (connection === "connecting") void session.logout();
@@ -525,7 +555,9 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     reconnect: session.reconnect,
     suspend: session.suspend,
     resume: session.resume,
-    call(callee, { video, content, channelId, expireMs, noResponseMs, signal, open } = {}) {
+    call(callee, given = {}) {
+      warnOfUnknownOptions("call", given, [...inviteOptions, "open"]);
+      const { video, content, channelId, expireMs, noResponseMs, signal, open } = given;
       const terms = { video, content, channelId, expireMs, noResponseMs, opensCall: !!open || undefined };
       const callees = ([] as string[]).concat(callee);
       const users = callees.filter((id) => id !== session.user());
@@ -541,8 +573,15 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     registerPush: pushes.register,
     unregisterPush: pushes.unregister,
     sendMessage: messages.send,
-    invite,
-    inviteGroup: (callees, { open, ...terms } = {}) => inviteAll(callees, { ...terms, conference: open }),
+    invite(callee, terms) {
+      warnOfUnknownOptions("invite", terms, [...inviteOptions, "group", "confirm"]);
+      return invite(callee, terms);
+    },
+    inviteGroup(callees, given = {}) {
+      warnOfUnknownOptions("inviteGroup", given, [...inviteOptions, "open"]);
+      const { open, ...terms } = given;
+      return inviteAll(callees, { ...terms, conference: open });
+    },
     joinCrossing(joined) {
       const remove = events.on("joined", joined);
       findCrossing();
@@ -590,6 +629,10 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
       return remove;
     },
   };
+  onScreen(client, () => {
+    hasScreen = true;
+    if (session.welcome()) session.clock.wakeAt(session.clock.now());
+  });
   return client;
 };
 

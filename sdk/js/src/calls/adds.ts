@@ -16,6 +16,7 @@ import { randomKey } from "../invitations/table.js";
 import type { Session } from "../session/session.js";
 import { checkId } from "../wire/check.js";
 import type { AddFrame } from "../wire/frames.js";
+import { warnOfUnknownOptions } from "../wire/options.js";
 import { RingfleetError } from "../wire/outcome.js";
 import type { Failed, Outcome, Reason } from "../wire/outcome.js";
 
@@ -27,6 +28,8 @@ export interface AddsHost {
 }
 
 const transferMs = 15_000;
+
+const ringOptions = ["content", "expireMs", "noResponseMs", "signal"] as const;
 
 /** The causes for which `add` rejects. Any other failure is an outcome, as it is for a call. */
 const causes = ["NO_SUCH_CALL", "GROUPS_UNSUPPORTED", "ALREADY_MEMBER", "CALL_FULL", "MEMBER_REMOVED"];
@@ -78,12 +81,7 @@ export function newAdds(host: AddsHost) {
     return invitation.ended;
   };
 
-  const ring = async (
-    call: Call,
-    user: string,
-    options: AddOptions & TransferOptions,
-    transfer?: true,
-  ): Promise<Outcome> => {
+  const ring = async (call: Call, user: string, options: AddOptions, transfer?: true): Promise<Outcome> => {
     const { content, expireMs, noResponseMs, signal } = options;
     checkTerms(session.user(), user, { content, expireMs, noResponseMs });
     const frame = {
@@ -93,7 +91,7 @@ export function newAdds(host: AddsHost) {
       content: content || undefined,
       timers: { expireMs, noResponseMs },
       transfer,
-      returns: options.returns ? transfer : undefined,
+      returns: transfer, // a node of the previous release returns a transfer only on request
       consulted: !!options.consulted || undefined,
     };
     const timeoutMs = transfer ? transferMs : session.sendTime(noResponseMs);
@@ -126,6 +124,7 @@ export function newAdds(host: AddsHost) {
     },
 
     async add(call: Call, user: string, options: AddOptions = {}): Promise<CallOutcome> {
+      warnOfUnknownOptions("add", options, [...ringOptions, "consulted"]);
       needActive(call, "add");
       const result = await (session.knowsAdds() ? ring : invite)(call, user, options);
       if (result.outcome === "accepted") await arrival(call, user);
@@ -136,6 +135,7 @@ export function newAdds(host: AddsHost) {
     },
 
     async transfer(call: Call, user: string, options: TransferOptions = {}): Promise<void> {
+      warnOfUnknownOptions("transfer", options, ringOptions);
       needActive(call, "transfer");
       if (!session.knowsAdds()) {
         const message = "a transfer needs the client's option groups, and a node that knows transfers";

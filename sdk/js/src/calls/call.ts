@@ -17,10 +17,7 @@ export interface CallOptions extends Omit<InviteOptions, keyof DeprecatedInviteO
 
 type RingOptions = Pick<InviteOptions, "content" | "expireMs" | "noResponseMs" | "signal">;
 
-export type TransferOptions = RingOptions & {
-  /** This user rings again if nobody takes the call. That call has `returned`. */
-  returns?: boolean;
-};
+export type TransferOptions = RingOptions;
 
 /** Why a transfer has come back to the user who made it. */
 export interface Returned {

@@ -36,7 +36,7 @@ export interface OngoingCall extends Pick<
 export interface JoinsHost {
   readonly session: Session;
   readonly phone: Phone;
-  readonly joinable: boolean;
+  readonly joinable: () => boolean;
   readonly callWaiting: boolean;
   ask(query: Query): Promise<OngoingAnswer>;
   invitationOf(record: InvitationRecord): Invitation;
@@ -176,7 +176,7 @@ export function newJoins(host: JoinsHost) {
       [graceMs, giveUpAt] = [callGraceMs, 0];
       if (!maxAbsenceMs) failAll(joinError("NOT_JOINABLE"));
       pending.forEach(({ leg }) => session.send({ leg }));
-      if (!host.joinable || !maxAbsenceMs) return;
+      if (!host.joinable() || !maxAbsenceMs) return;
       // If the call has ended or moved meanwhile, the page just has no call.
       for (const seat of takeNote<Seat>(session.user()))
         askFor({ ...seat, afterReload: true }).then(host.rejoined, () => undefined);
@@ -215,7 +215,7 @@ export function newJoins(host: JoinsHost) {
         .map(describe),
 
     async join(id: string): Promise<Call> {
-      if (!host.joinable) throw joinError("NOT_JOINABLE");
+      if (!host.joinable()) throw joinError("NOT_JOINABLE");
       const listed = (isHere([id]) ? [] : await query()).map(seatOf).find((each) => idsOf(each).includes(id));
       const ids = listed ? idsOf(listed) : [id];
       const [seat, call] = [joining(ids) ?? listed, own(ids)];

@@ -26,12 +26,13 @@ import { applyRoster, heardUsers, newRoster, setMembers } from "./roster.js";
 import type { Link } from "./roster.js";
 import { plain } from "../invitations/machine.js";
 import { hasRoom, measure } from "../wire/message-limits.js";
+import { rejectUnknownOptions } from "../wire/options.js";
 import * as streams from "../wire/stream.js";
 import type { Message, Stream } from "../wire/stream.js";
 
 export interface CallHost extends AddsHost {
   readonly callWaiting: boolean;
-  readonly joinable: boolean;
+  readonly joinable: () => boolean;
   recordOf(invitation: Invitation): InvitationRecord;
   /** Routes the frames about the invitation with this id to `call`. */
   route(id: string, call: LiveCall): void;
@@ -258,7 +259,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
   };
 
   const frameOf = (leg: Leg) =>
-    legs.frameOf(leg, host.joinable ? { joinable: true, video: call.video, channelId: call.channelId } : {}, now());
+    legs.frameOf(leg, host.joinable() ? { joinable: true, video: call.video, channelId: call.channelId } : {}, now());
 
   const updateLeg = (branch: Branch) => {
     const { record, leg } = branch;
@@ -575,6 +576,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
       // Without types, this mistake would send a private text to all members.
       if (main.leg.roster && (typeof options === "string" || Array.isArray(options)))
         throw invalid("name the receiver of a message as an option: send(text, { to: user })");
+      rejectUnknownOptions("send", options, ["to"]);
       if (options?.to !== undefined) checkId("to", options.to);
       const receivers = receiversOf(options?.to);
       if (hungUp || end || !receivers.length) return Promise.resolve(false);

@@ -25,7 +25,7 @@ import type { LegView } from "../wire/frames.js";
 export interface PhoneHost extends Omit<CrossingHost, "join"> {
   readonly session: Session;
   readonly callWaiting: boolean;
-  readonly joinable: boolean;
+  readonly joinable: () => boolean;
   readonly inviteGuest: CallHost["inviteGuest"];
   /** The list of calls, or one of the calls, has changed. */
   changed(): void;
@@ -129,6 +129,7 @@ export function newPhone(host: PhoneHost) {
     const live = newLiveCall(callHost, invitations);
     invitations.forEach((invitation) => owners.set(invitation, live));
     rivalryOf(live.call).endedByAccept = () => endedByAccept(live.call);
+    rivalryOf(live.call).others = () => calls.filter((call) => call !== live.call);
     all.add(live);
     if (seat) live.takeSeat(seat);
     else live.update();
@@ -179,7 +180,7 @@ export function newPhone(host: PhoneHost) {
     legs: () => Array.from(all).flatMap((live) => live.answeredLeg() ?? []),
     hasMedia: () => Array.from(all).some((live) => live.hasMedia()),
     loggingOut() {
-      if (host.joinable) all.forEach(leave);
+      if (host.joinable()) all.forEach(leave);
       else sendLastReports();
     },
     leavingPage: sendLastReports,

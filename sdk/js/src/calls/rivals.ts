@@ -1,5 +1,5 @@
 /**
- * What the element and the phone tell each other about calls that compete for the device. It is not public.
+ * What the element, `connect` and the phone tell each other about calls that compete for the device. It is not public.
  *
  * @module
  */
@@ -11,6 +11,8 @@ interface Rivalry {
   holdable?: boolean;
   /** Returns the calls of this user that the accept of this call would end. */
   endedByAccept?: () => Call[];
+  /** Returns the client's other calls that have not ended. */
+  others?: () => Call[];
 }
 
 /** The client and the element may be in different bundles, so the symbol is global. */

@@ -63,6 +63,6 @@ export function startPushes(
     unlisten();
     subscription.remove();
     const token = Calls.getVoIPPushToken()?.token;
-    if (token) await client.unregisterPush({ app, token });
+    await client.unregisterPush(token ? { app, token } : undefined);
   };
 }

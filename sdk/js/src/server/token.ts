@@ -1,6 +1,7 @@
 /** The tokens with which clients log in. */
 
-import { checkId, invalid } from "../wire/check.js";
+import { checkId, checkText, invalid } from "../wire/check.js";
+import { rejectUnknownOptions } from "../wire/options.js";
 import { limitProfile } from "../wire/profile.js";
 import { fromBase64, toBase64Url, utf8 } from "./bytes.js";
 
@@ -12,6 +13,12 @@ export interface TokenOptions {
   secret?: string;
   /** The time for which the token is valid. The default is one hour. */
   expireMs?: number;
+  /**
+   * The id of the user's sign-in at your back end, which becomes the claim `sid`. With it, `endSession` of the API logs
+   * out the devices of this sign-in and stops their pushes. It must stay the same when the token is renewed, and it must
+   * be no secret, so do not pass the value of a cookie.
+   */
+  session?: string;
   /** The nodes' `--token-audience`. The default is "ringfleet". */
   audience?: string;
   /** The nodes' `--token-issuer`, if they have one. */
@@ -23,6 +30,21 @@ export interface TokenOptions {
   /** The URL of the picture that goes with `name`. It is left out if it is longer than 512 bytes. */
   picture?: string;
 }
+
+const optionNames = [
+  "privateKey",
+  "secret",
+  "expireMs",
+  "session",
+  "audience",
+  "issuer",
+  "keyId",
+  "name",
+  "picture",
+] as const;
+
+/** The nodes' limit for the id of a session, in bytes. */
+const maxSession = 256;
 
 /** The parameters of Web Crypto for each algorithm of a JWT. They serve both to import a key and to sign. */
 const algorithms = {
@@ -39,12 +61,16 @@ interface Signer {
 
 /** Returns a JWT with which `user` can log in. Call it only after your own login has identified the user. */
 export async function signToken(user: string, options: TokenOptions): Promise<string> {
-  const { expireMs = 3_600_000, audience = "ringfleet", issuer, keyId } = options;
+  const { expireMs = 3_600_000, audience = "ringfleet", issuer, keyId, session } = options;
+  rejectUnknownOptions("signToken", options, optionNames);
   checkId("user", user);
+  if (session !== undefined) checkText("session", session, maxSession);
+  if (session === "") throw invalid("session must not be empty: leave it out if the user has no session");
   if (!Number.isFinite(expireMs) || expireMs < 1000) throw invalid("expireMs must be a number of at least 1000");
   const { alg, key } = await signerOf(options);
   const claims = {
     sub: user,
+    sid: session,
     aud: audience,
     iss: issuer,
     exp: Math.floor((Date.now() + expireMs) / 1000),

@@ -21,6 +21,7 @@ import { newLiveness } from "./liveness.js";
 import { newMessageLimits } from "../wire/message-limits.js";
 import { RingfleetError } from "../wire/outcome.js";
 import { sendLogoutBeacon, watchPage } from "../platform/page-events.js";
+import { isScript } from "../platform/program.js";
 import { answers401, names401 } from "../platform/upgrade-status.js";
 import { newQueries, timeout } from "./queries.js";
 import type { Socket, SocketConstructor } from "../platform/socket.js";
@@ -37,9 +38,9 @@ export interface SessionHost {
   readonly WebSocket: SocketConstructor | undefined;
   readonly timers?: TimerFunctions | undefined;
   readonly profile?: Profile;
-  readonly groups?: boolean;
-  /** Whether a first login that reaches no node, or gets no token, is tried again. */
-  readonly retriesLogin?: () => boolean;
+  readonly groups?: () => boolean;
+  /** Whether a first login that reaches no node, or gets no token, is tried again. Agora's interface does not do that. */
+  readonly retriesLogin: boolean;
   /** Returns the token for a login, undefined for none. `refused` says that a node has rejected the last token. */
   token(refused: boolean): string | undefined | Promise<string | undefined>;
   /** A node has rejected the token of a reconnect. Returns whether {@link SessionHost.token} may have a better one. */
@@ -99,6 +100,8 @@ const enum Time {
   Attempt = 10_000,
   /** An attempt that is older than this is replaced when the application asks for a reconnect. */
   StaleAttempt = 1_000,
+  /** A script's login fails with the first attempt that reaches no node after this time. */
+  ScriptLogin = 15_000,
   Logout = 10_000,
   Presence = 10_000,
   /** If a connection does not open within this time, the client opens another connection in parallel. */
@@ -178,6 +181,12 @@ export function newSession(host: SessionHost) {
   let unwatchPage: (() => void) | undefined;
   /** The user has left the page. No connection is opened until the browser shows it again. */
   let pageLeft = false;
+  /** An app waits for its login without a limit. A program that calls `suspend` or `resume` is an app, too. */
+  let isApp = !isScript();
+  /** The message of the last failure that was logged for this login. */
+  let loggedFailure = "";
+  /** Whether the last Login has said that the app knows groups. */
+  let announcedGroups = false;
   /** The application has called `suspend`. */
   let inBackground = false;
   /** The connection is closed, because nothing needs it in the background. */
@@ -198,6 +207,7 @@ export function newSession(host: SessionHost) {
   /** Logins that were sent since the last Welcome. */
   let missedWelcomes = 0;
   // Times on the clock of now(); 0: never.
+  let loginBeganAt = 0;
   let welcomedAt = 0;
   let lostAt = 0;
   let openAnotherAt = 0;
@@ -224,7 +234,7 @@ export function newSession(host: SessionHost) {
   const events = emitter<{ turnedAway: [TurnedAway] }>();
 
   const invitations = newInvitationTable({
-    lacksGroups: () => !host.groups || (!!welcome && !welcome.maxMembers),
+    lacksGroups: () => !host.groups?.() || (!!welcome && !welcome.maxMembers),
     ...clock,
     send,
     checkSleep: () => checkSleep(),
@@ -355,6 +365,7 @@ export function newSession(host: SessionHost) {
           if (other !== s) other.close();
         });
         const frame = loginFrame(token);
+        announcedGroups = !!frame.groups;
         sendNow({ login: frame }, { login: { ...frame, token } });
       });
       s.onmessage = ifCurrent((event: { data: string }) => {
@@ -400,7 +411,7 @@ export function newSession(host: SessionHost) {
     checkSleep();
     const setting = busy.forLogin();
     const frame = { minVersion: 1, maxVersion: 1, user: user() || undefined, device: host.device, heartbeat: true };
-    const extras = { ...host.profile, ...(host.groups && { groups: true }), ...(setting && { busy: setting }) };
+    const extras = { ...host.profile, ...(host.groups?.() && { groups: true }), ...(setting && { busy: setting }) };
     const first = { ...frame, ...extras };
     if (!lastWelcome || !resumable) return first;
     const room = maxBytes - token.length - jsonBytes(extras) - loginBytes;
@@ -450,12 +461,23 @@ export function newSession(host: SessionHost) {
     else retryAt = wakeAt(now() + fixed + Math.random() * spread);
     // Usually another node accepts the client at once; if not, the next error is reported.
     if (!login && !(before && elsewhere)) setState("reconnecting", error);
-    else if (login && host.retriesLogin?.()) host.connection(state, error);
+    else if (login && host.retriesLogin) reportAttempt(error);
   };
+
+  /** The log is for a developer who has no listener. It leaves out a failure that only repeats the last one. */
+  const reportAttempt = (error: RingfleetError) => {
+    if (error.message !== loggedFailure) console.warn(`ringfleet: the login is being retried: ${error.message}`);
+    loggedFailure = error.message;
+    host.connection(state, error);
+  };
+
+  /** Resumes the session on a new connection. The app hears of that only if the next attempt fails. */
+  const replaceConnection = () =>
+    connectionLost(End.Shutdown, new RingfleetError("SHUTDOWN", "the client replaces its connection", 1));
 
   const loginIsWanted = () => !loginReasons || Array.from(loginReasons).some((needed) => needed());
 
-  const awaitsRetry = () => !!login && !!host.retriesLogin?.() && !attemptUntil && !pageLeft;
+  const awaitsRetry = () => !!login && host.retriesLogin && !attemptUntil && !pageLeft;
 
   /** The app's login is not retried in the background, because it might end a call on the user's other device. */
   const loginPaused = () => awaitsRetry() && inBackground && !loginReasons;
@@ -466,9 +488,11 @@ export function newSession(host: SessionHost) {
     connect();
   };
 
-  /** A URL that the platform refuses to open stays wrong. */
-  const mayRetry = ({ code }: RingfleetError) =>
-    host.retriesLogin?.() && code !== "INVALID_ARGUMENT" && loginIsWanted();
+  /** A URL that the platform refuses to open stays wrong, and a script with a wrong URL must end. */
+  const mayRetry = ({ code }: RingfleetError) => {
+    const hasTime = isApp || now() < loginBeganAt + Time.ScriptLogin;
+    return host.retriesLogin && code !== "INVALID_ARGUMENT" && hasTime && loginIsWanted();
+  };
 
   /** Whether the session continues after this disconnect, because the application's next token may be valid. */
   const triesAnotherToken = (code: End | 0, error: RingfleetError) => {
@@ -632,6 +656,8 @@ export function newSession(host: SessionHost) {
   const tick = () => {
     checkSleep();
     if (invitations.live.size) wakeAt(now() + Time.Second); // to notice sleep
+    // Only a Login can tell the node that the app has got a screen for groups.
+    if (welcome && !logout && host.groups?.() && !announcedGroups) replaceConnection();
     if (isDue(attemptUntil)) connectionLost(0, timeout());
     if (isDue(openAnotherAt)) {
       openAnotherAt = 0;
@@ -744,6 +770,7 @@ export function newSession(host: SessionHost) {
     if (!webSocket())
       return Promise.reject(invalid("no global WebSocket: set the option WebSocket, for example to the class from ws"));
     setState("connecting");
+    [loginBeganAt, loggedFailure] = [now(), ""];
     unwatchPage = watchPage({ resumed: reconnect, left: leavePage, returned: returnToPage });
     loggedIn = new Promise((resolve, reject) => {
       login = { resolve, reject };
@@ -810,11 +837,12 @@ export function newSession(host: SessionHost) {
     },
 
     suspend() {
-      inBackground = true;
+      isApp = inBackground = true;
       checkSuspension();
     },
 
     resume() {
+      isApp = true;
       inBackground = false;
       wake();
       reconnect();

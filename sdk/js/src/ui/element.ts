@@ -5,6 +5,7 @@
  */
 
 import type { Client } from "../api/client.js";
+import { announceScreen } from "../calls/abilities.js";
 import type { Call, CallOptions } from "../calls/call.js";
 import { RingfleetError } from "../wire/outcome.js";
 import type { MediaSources } from "./capture.js";
@@ -57,7 +58,10 @@ export class RingfleetCallElement extends Base {
     }
   }
 
-  /** The app logs the client in and out. Replacing the client, or removing the element, hangs up its calls. */
+  /**
+   * The app logs the client in and out. Replacing the client, or removing the element, hangs up its calls. The element
+   * turns on the client's options `groups` and `joinable`, unless the app has set them to false.
+   */
   get client(): Client | undefined {
     return this.ownClient;
   }
@@ -65,6 +69,7 @@ export class RingfleetCallElement extends Base {
   set client(client: Client | null | undefined) {
     if (client && typeof client.call !== "function") throw invalid('client must be a Client from "ringfleet"');
     this.ownClient = client ?? undefined;
+    if (client) announceScreen(client);
     this.attach();
   }
 

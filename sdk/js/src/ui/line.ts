@@ -142,7 +142,7 @@ export class Line {
     this.transferTo = user;
     front.show(undefined);
     try {
-      await this.call.transfer(user, { returns: true });
+      await this.call.transfer(user);
       this.takeBack = new TakeBack(this.call, user);
     } catch (error) {
       this.transferTo = undefined;

@@ -8,7 +8,7 @@ import type { Call } from "../calls/call.js";
 import { negotiate } from "./negotiation.js";
 import type { Settings } from "./negotiation.js";
 import { watchAdditions, watchReplacements } from "./senders.js";
-import { setSilent, trackToSend } from "./silence.js";
+import { setSilent, trackOf, trackToSend } from "./silence.js";
 import { statsReader } from "./stats.js";
 
 /** How often the statistics and the state of a connection are read. Closing it fires no event. */
@@ -115,7 +115,7 @@ export function attach(
     cancelPoll();
     cancelSecondLook?.();
     events.forEach((event) => connection.removeEventListener(event, check));
-    connection.getSenders().forEach(({ track }) => tracks.add(track));
+    connection.getSenders().forEach((sender) => tracks.add(trackOf(sender)));
     stop();
     call.reportMedia(false, settings.user());
   };

@@ -9,15 +9,18 @@ import type { Call } from "../calls/call.js";
 import { isGroup, isSeated } from "../calls/members.js";
 import { afterWith } from "../platform/clock.js";
 import type { TimerFunctions } from "../platform/clock.js";
+import { warnOfUnknownOptions } from "../wire/options.js";
 import { attach } from "./attach.js";
 import { followInputs, soundsOf } from "./inputs.js";
 import { watchMicrophone } from "./microphone.js";
 import type { Settings } from "./negotiation.js";
+import { ownTracks, releaseTracks } from "./release.js";
+import { trackOf } from "./silence.js";
 
 export interface ConnectOptions {
   /**
-   * Leaves the tracks of this side running after the call, and enables those that the call's mute or camera-off has
-   * disabled. By default they are stopped, which frees the camera.
+   * Leaves the tracks of this side running after the call, for an app that shows a preview or keeps one stream for all
+   * its calls. By default the last call that sends a track stops it, which frees the camera.
    */
   keepTracks?: boolean;
   /**
@@ -49,6 +52,16 @@ export interface ConnectOptions {
   /** Timers that also fire in the background, like the client's option. */
   timers?: TimerFunctions;
 }
+
+const optionNames = [
+  "keepTracks",
+  "ownDevices",
+  "answerWithAccept",
+  "onError",
+  "onMemberError",
+  "nodeServers",
+  "timers",
+] as const;
 
 /**
  * An `RTCPeerConnection` of a browser or of a library. It must implement the standard, but only some members are listed,
@@ -92,6 +105,7 @@ export function connect(
   connection: PeerConnection | ((user: string) => PeerConnection),
   options: ConnectOptions = {},
 ): void {
+  warnOfUnknownOptions("connect", options, optionNames);
   startConnections(call, connection, options);
 }
 
@@ -112,6 +126,8 @@ export function startConnections(
 
   const connections = () => Array.from(links).flatMap((link) => link.connection ?? []);
   const checkInputs = options.ownDevices ? () => undefined : followInputs(call, connections);
+  const senders = () => connections().flatMap((each) => (each.signalingState === "closed" ? [] : each.getSenders()));
+  const sends = (track: MediaStreamTrack) => senders().some((sender) => trackOf(sender) === track);
 
   function hangUp(error: unknown) {
     console.error("ringfleet: the WebRTC negotiation has failed:", error);
@@ -179,8 +195,13 @@ export function startConnections(
     checkInputs();
     if (isOver(call)) {
       links.forEach(drop);
-      if (keepTracks) checkInputs();
-      else tracks.forEach(release);
+      checkInputs();
+      disown();
+      if (!keepTracks)
+        releaseTracks(
+          call,
+          Array.from(tracks).flatMap((track) => track ?? []),
+        );
       tracks.clear();
     } else if (!make && isGroup(call)) giveUp("a group call needs a connection for each member");
     else if (call.state === "active" && !gaveUp) followMembers();
@@ -189,6 +210,7 @@ export function startConnections(
   // The first connection exists even if nobody answers, because it reveals the tracks that the end has to stop.
   const only = make?.length ? call.peer : undefined;
   open({ user: call.peer, legId: 0 }, { only, answerWithAccept: !!options.answerWithAccept });
+  const disown = ownTracks(call, (track) => tracks.has(track) || sends(track));
   const unlistenJoins = call.on("peerJoined", () => {
     links.forEach(drop);
     if (make || isOver(call)) follow();
@@ -200,6 +222,7 @@ export function startConnections(
   const unwatch = watchMicrophone(call, soundsOf(connections, mixedMicrophone), after);
   return () => {
     unwatch();
+    disown();
     unlistenJoins();
     unlistenChanges();
     links.forEach(drop);
@@ -208,10 +231,4 @@ export function startConnections(
 
 function logFailure(error: unknown, user: string) {
   console.error("ringfleet: the WebRTC negotiation with a member has failed:", user, error);
-}
-
-/** A track of react-native-webrtc keeps its device until it is released. */
-function release(track: (MediaStreamTrack & { release?(): void }) | null) {
-  track?.stop();
-  track?.release?.();
 }

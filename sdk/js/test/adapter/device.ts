@@ -19,7 +19,7 @@ export class Device {
     private readonly emit: Emit,
     WebSocket: SocketConstructor,
   ) {
-    const { callWaiting, joinable, groups, retryLogin } = options;
+    const { callWaiting, joinable, groups } = options;
     const auth = tokens && { token: () => this.askForToken(false), freshToken: () => this.askForToken(true) };
     const client = new Client(urls, {
       user,
@@ -30,7 +30,6 @@ export class Device {
       callWaiting,
       joinable,
       groups,
-      retryLogin,
       WebSocket,
     });
     this.client = client;
@@ -109,7 +108,7 @@ export class Device {
           ...(await refs.get(ref, "send").add(command.callee ?? "", { ...options, consulted: command.consulted })),
         };
       case "transfer":
-        await refs.get(ref, "transfer").transfer(command.callee ?? "", { ...options, returns: command.returns });
+        await refs.get(ref, "transfer").transfer(command.callee ?? "", options);
         break;
       case "takeBack":
         await refs.get(ref, "takeBack").takeBack();

@@ -19,7 +19,6 @@ export interface Command extends MediaStats {
   callWaiting?: boolean;
   joinable?: boolean;
   groups?: boolean;
-  retryLogin?: boolean;
   state?: MicrophoneState;
   silence?: MicrophoneSilence;
   id?: string;
@@ -35,7 +34,6 @@ export interface Command extends MediaStats {
   callees?: string[];
   open?: boolean;
   consulted?: boolean;
-  returns?: boolean;
   content?: string;
   channelId?: string;
   expireMs?: number;

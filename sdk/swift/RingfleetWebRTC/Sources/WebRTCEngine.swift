@@ -6,6 +6,7 @@ import WebRTC
 /// Gives each call of a `CallKitPhone` its ``CallMedia``, and runs WebRTC's audio only while CallKit allows it.
 @MainActor
 public final class WebRTCEngine: MediaEngine {
+    public let handlesGroups = true
     private let makeMedia: @MainActor (Call) -> CallMedia
     private var media: [UUID: CallMedia] = [:]
 

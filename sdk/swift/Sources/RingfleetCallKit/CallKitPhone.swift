@@ -98,7 +98,7 @@ public final class CallKitPhone: ObservableObject {
         for call in client.calls { call.hangUp() }
         // If the login keeps failing, the next push removes the registration.
         let isLoginFailing = connection == .connecting && error != nil
-        if pushes != nil && !isLoginFailing { try? await client.unregisterPush() }
+        if pushes != nil && !isLoginFailing { await unregisterPush(of: client) }
         await client.logout()
         guard client === self.client else { return }
         isSigningOut = false
@@ -126,8 +126,20 @@ public final class CallKitPhone: ObservableObject {
         }
     }
 
+    /// A client with a random device id finds the registration of an earlier start only by its token.
+    private func unregisterPush(of client: Client) async {
+        do {
+            try await client.unregisterPush()
+        } catch {
+            guard (error as? RingfleetError)?.code == .invalidArgument else { return }
+            guard let app = options.pushApp, let token = pushes?.token else { return }
+            try? await client.unregisterPush(PushRegistration(app: app, token: token, sandbox: options.sandbox))
+        }
+    }
+
     private func attach(_ client: Client) {
         self.client = client
+        if media.handlesGroups { client.handleGroups() }
         connection = client.connection
         coordinator = CallCoordinator(client: client, system: screen)
         tasks.add { [weak self, changes = client.callChanges] in
@@ -182,7 +194,7 @@ public final class CallKitPhone: ObservableObject {
     /// Each failure arrives as a change of the connection.
     private func logInIfNeeded() {
         guard isInForeground, needsLogin, !isSigningOut, let client else { return }
-        if client.isLoggedIn { needsLogin = false } else { client.beginRetriedLogin() }
+        if client.isLoggedIn { needsLogin = false } else { client.beginLogin() }
     }
 }
 #endif

@@ -20,13 +20,13 @@ enum TestNode {
     }
 
     /// The node runs under a shell, which stops the node when the shell's input closes. That happens when the test
-    /// process exits.
+    /// process exits. It has a working directory of its own, because a node with tokens keeps files there.
     private static func start(_ flags: [String]) throws -> URL {
         guard let binary = ProcessInfo.processInfo.environment["TEST_NODE"] else {
             throw TestFailure(description: "set TEST_NODE to the binary of a node, or run make swift")
         }
         let log = FileManager.default.temporaryDirectory.appendingPathComponent("ringfleet-\(UUID()).log")
-        let script = #"env -i "$@" >"$0" 2>&1 & read -r _; kill -KILL $!; rm "$0""#
+        let script = #"mkdir "$0.d"; cd "$0.d"; env -i "$@" >"$0" 2>&1 & read -r _; kill -KILL $!; rm -r "$0" "$0.d""#
         let addresses = [
             "client": "127.0.0.1:0", "peer": "127.0.0.1:0", "admin": "127.0.0.1:0", "api": "off", "gossip": "off",
         ]

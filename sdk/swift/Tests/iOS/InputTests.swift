@@ -29,7 +29,7 @@ extension DeviceTests {
 
         init() async throws {
             AVAudioSession.shared = AVAudioSession()
-            url = try await TestNode.url("--device-policy=multi")
+            url = try await TestNode.url()
             alice = try await Self.logIn(TestNode.newUser("alice"), at: url)
             bob = try await Self.logIn(TestNode.newUser("bob"), at: url)
             atAlice = try alice.call(bob.user ?? "", video: true)

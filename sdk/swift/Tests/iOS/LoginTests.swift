@@ -15,6 +15,14 @@ extension DeviceTests {
             }
         }
 
+        @Test func theEngineTurnsOnGroups() async throws {
+            try await Device.run { device in
+                Device.openApp()
+                let login = try await device.node.welcome()
+                #expect(login["groups"] as? Bool == true)
+            }
+        }
+
         @Test func aLoginThatReachesNoNodeIsRepeated() async throws {
             try await Device.run { device in
                 Device.openApp()

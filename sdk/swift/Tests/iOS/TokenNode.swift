@@ -4,8 +4,11 @@ import Foundation
 enum TokenNode {
     private static let header = "eyJhbGciOiJIUzI1NiJ9."
     static let alice =
-        header + "eyJzdWIiOiJhbGljZSIsImV4cCI6NDEwMjQ0NDgwMH0.noyaDmlB5jooH5okEgVGmGZQ-OhIamp5zk-io4wijoM"
-    static let bob = header + "eyJzdWIiOiJib2IiLCJleHAiOjQxMDI0NDQ4MDB9.yKrLpqgMI2V6VL4l4iuPpNNhDTpyiZyrPvHj7NuGjyI"
+        header + "eyJzdWIiOiJhbGljZSIsImF1ZCI6InJpbmdmbGVldCIsImV4cCI6NDEwMjQ0NDgwMH0."
+        + "t8pHlsfzeLs3WSuWeR_DoUdrtbFhV6QzzXyew77RJrA"
+    static let bob =
+        header + "eyJzdWIiOiJib2IiLCJhdWQiOiJyaW5nZmxlZXQiLCJleHAiOjQxMDI0NDQ4MDB9."
+        + "XVwUuHpShX6HGNc9gu34BNzBmrRBNhhwN9cz1s6x4pg"
 
     static func url() async throws -> URL {
         let file = FileManager.default.temporaryDirectory.appendingPathComponent("ringfleet-\(UUID()).secret")

@@ -49,7 +49,7 @@ func (h *Host) Login(numbers []Number, _ *child.None) error {
 			p.ringing = new(ringClock)
 		}
 		c, err := client.Dial(ctx, h.carrier, client.Options{
-			User: n.User(), Device: "load", Observer: p.observe, OnCall: p.accept, RetryLogin: true,
+			User: n.User(), Device: "load", Observer: p.observe, OnCall: p.accept,
 		})
 		if err != nil {
 			return fmt.Errorf("log in %s: %w", n.User(), err)

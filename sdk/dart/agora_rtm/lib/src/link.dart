@@ -2,6 +2,8 @@ import 'dart:async';
 
 import 'package:ringfleet/platform.dart';
 import 'package:ringfleet/ringfleet.dart';
+// ignore: implementation_imports, because the two packages are released together
+import 'package:ringfleet/src/session/agora.dart';
 
 import 'enums.dart';
 import 'exceptions.dart';
@@ -80,6 +82,7 @@ final class Link {
       network: _network,
       clock: clock,
     )..connectionChanges.listen(_changed);
+    failLoginAtOnce(next);
     _token = token ?? '';
     _loggedIn = false;
     _renewed = null;

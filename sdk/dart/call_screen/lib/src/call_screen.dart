@@ -136,7 +136,7 @@ final class CallScreen {
     _inForeground = true;
     await _coordinator.resume();
     // For a pushed call the client logs in by itself, once it knows that this ends no call on another device.
-    if (!_closed && _client.calls.isEmpty) _coordinator.login().ignore();
+    if (!_closed && _client.calls.isEmpty) _client.login().ignore();
   }
 
   void _enterBackground() {

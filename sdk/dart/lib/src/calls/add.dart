@@ -16,23 +16,16 @@ import 'phone.dart';
 
 /// An invitation that the node sends for this device's call (docs/clients/protocol-groups.md, "Adding a user").
 final class Add {
-  Add(
-    this._call,
-    this._phone,
-    this.user,
-    Terms terms, {
-    bool consulted = false,
-    bool isTransfer = false,
-    bool returns = false,
-  }) : _isTransfer = isTransfer,
-       _fields = {
-         'key': randomKey(),
-         'content': terms.content,
-         'timers': terms.timers,
-         'transfer': isTransfer,
-         'returns': returns,
-         'consulted': consulted,
-       } {
+  Add(this._call, this._phone, this.user, Terms terms, {bool consulted = false, bool isTransfer = false})
+    : _isTransfer = isTransfer,
+      _fields = {
+        'key': randomKey(),
+        'content': terms.content,
+        'timers': terms.timers,
+        'transfer': isTransfer,
+        'returns': isTransfer, // A node of the previous release returns a transfer only on request.
+        'consulted': consulted,
+      } {
     _ask(timeoutMs: isTransfer ? _transferMs : terms.noResponse?.inMilliseconds ?? _session.limits.noResponse);
   }
 

@@ -57,10 +57,10 @@ final class Membership {
     return outcome;
   }
 
-  Future<void> transfer(String user, Terms terms, {required bool returns}) async {
+  Future<void> transfer(String user, Terms terms) async {
     _checkAdd(user);
     if (!_nodeRings) throw callError('GROUPS_UNSUPPORTED');
-    final add = _begin(user, terms, isTransfer: true, returns: returns);
+    final add = _begin(user, terms, isTransfer: true);
     final outcome = await add.ended;
     if (outcome is Accepted) {
       _transferred = add.frame;
@@ -78,8 +78,8 @@ final class Membership {
     _call.record.owner.checkCallee(user);
   }
 
-  Add _begin(String user, Terms terms, {bool consulted = false, bool isTransfer = false, bool returns = false}) {
-    final add = Add(_call, _phone, user, terms, consulted: consulted, isTransfer: isTransfer, returns: returns);
+  Add _begin(String user, Terms terms, {bool consulted = false, bool isTransfer = false}) {
+    final add = Add(_call, _phone, user, terms, consulted: consulted, isTransfer: isTransfer);
     _adds.add(add);
     return add;
   }

@@ -23,8 +23,8 @@ final class Phone extends SessionPart {
     this.queries,
     this.limits, {
     required this.callWaiting,
-    required this.joinable,
-    required this.groups,
+    required this.wantsJoins,
+    required this.wantsGroups,
     required this.onChange,
     required this.onTurnedAway,
   }) : session = _invitations.session;
@@ -39,14 +39,22 @@ final class Phone extends SessionPart {
   final Queries queries;
   final MessageLimits limits;
   final bool callWaiting;
-  final bool joinable;
-  final bool groups;
+
+  /// The app's options. They are null if the app has not set them.
+  final bool? wantsJoins;
+  final bool? wantsGroups;
   final void Function() onChange;
   final void Function(TurnedAway call) onTurnedAway;
 
   /// The calls that have not ended, or whose legs are still reported.
   final _all = <LiveCall>{};
   final _owners = Expando<LiveCall>();
+
+  /// The app's media connects each member, and connects again after a join.
+  var _handlesGroups = false;
+
+  /// Whether the last Login has said that the app knows groups.
+  var _announcedGroups = false;
 
   /// The hang-ups that a new invitation waits for.
   final _hangUps = <Future<void>>{};
@@ -187,6 +195,15 @@ final class Phone extends SessionPart {
   @override
   bool get isActive => _all.any((call) => call.awaitsNode);
 
+  bool get groups => wantsGroups ?? (_handlesGroups && wantsJoins != false);
+  bool get joinable => groups || (wantsJoins ?? _handlesGroups);
+
+  /// Turns on the options that the app has not set.
+  void handleGroups() {
+    _handlesGroups = true;
+    session.changed();
+  }
+
   @override
   int? get graceMs => _engaged.isEmpty ? null : session.limits.callGrace;
 
@@ -194,7 +211,10 @@ final class Phone extends SessionPart {
   bool get hasMedia => _engaged.any((call) => call.leg.media.hasConnected);
 
   @override
-  Frame loginFields({required bool resume, required int room}) => {'groups': groups};
+  Frame loginFields({required bool resume, required int room}) => {'groups': _announcedGroups = groups};
+
+  @override
+  bool get needsNewLogin => groups && !_announcedGroups;
 
   @override
   void loggingOut() {

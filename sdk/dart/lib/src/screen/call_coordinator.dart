@@ -64,12 +64,6 @@ final class CallCoordinator {
     return _takeOver();
   }
 
-  /// Call it in place of [Client.login]. It turns the client's option `retryLogin` on, because phones start offline.
-  Future<void> login() {
-    sessionOf[_client]?.retryLogin = true;
-    return _client.login();
-  }
-
   /// Handles a push that arrives in the main isolate. It ignores foreign data.
   Future<void> handlePush(Map<Object?, Object?> data) async {
     final push = Push.parse(data);

@@ -16,6 +16,9 @@ abstract base class SessionPart {
   /// Whether people may still talk, so that refused tokens must not end the session.
   bool get hasMedia => false;
 
+  /// Whether the part has changed in a way that only a Login can tell the node.
+  bool get needsNewLogin => false;
+
   /// The Logout is about to be sent.
   void loggingOut() {}
 

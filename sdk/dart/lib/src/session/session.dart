@@ -3,7 +3,9 @@ import 'dart:async';
 import '../connection.dart';
 import '../exception.dart';
 import '../platform/clock.dart';
+import '../platform/log.dart';
 import '../platform/network.dart';
+import '../platform/program.dart';
 import '../wire/endings.dart';
 import '../wire/json.dart';
 import '../wire/welcome.dart';
@@ -40,6 +42,9 @@ final class Session {
   static const _attemptMs = 10000;
   static const _logoutMs = 10000;
 
+  /// A script's login fails with the first attempt that reaches no node after this time.
+  static const _scriptLoginMs = 15000;
+
   /// [reconnect] replaces an attempt that is older than this.
   static const _staleAttemptMs = 1000;
 
@@ -60,8 +65,8 @@ final class Session {
   final String _givenUser;
   final _backoff = Backoff();
 
-  /// Whether a first login that reaches no node, or gets no token, is tried again.
-  bool retryLogin = false;
+  /// Whether a first login that reaches no node, or gets no token, is tried again. Agora's interface does not do that.
+  bool retriesLogin = true;
   ConnectionStatus status = ConnectionStatus.disconnected;
 
   /// Why the last connection or attempt has failed; null from the next Welcome on.
@@ -81,6 +86,10 @@ final class Session {
   var _missedWelcomes = 0;
   var _logoutSent = false;
   var _inBackground = false;
+  var _loginBeganAt = 0;
+
+  /// An app waits for its login without a limit. A program that calls [suspend] or [resume] is an app, too.
+  var _isApp = !isScript;
 
   /// The wall clock has jumped, and the probe that tells sleep from a change of the clock is unanswered.
   var _maybeSlept = false;
@@ -96,7 +105,7 @@ final class Session {
   /// Whether a new offer may ring now.
   bool get mayRing => _logout == null && !_maybeSlept;
 
-  bool get _awaitsRetry => retryLogin && _login != null && _dialer == null;
+  bool get _awaitsRetry => retriesLogin && _login != null && _dialer == null;
 
   /// The app's login is not retried in the background, because it might end a call on the user's other device.
   bool get isLoginPaused => _awaitsRetry && _inBackground && _isWanted == null;
@@ -125,6 +134,7 @@ final class Session {
     }
     final done = _login = Completer<void>();
     lastError = null;
+    _loginBeganAt = scheduler.now;
     _setStatus(ConnectionStatus.connecting);
     _connect();
     return done.future;
@@ -165,11 +175,12 @@ final class Session {
   }
 
   void suspend() {
-    _inBackground = true;
+    _isApp = _inBackground = true;
     changed();
   }
 
   void resume() {
+    _isApp = true;
     _inBackground = false;
     wake();
     reconnect();
@@ -210,6 +221,7 @@ final class Session {
 
   void tick() {
     checkSleep();
+    if (welcome != null && _logout == null && parts.any((part) => part.needsNewLogin)) _replaceConnection();
     liveness.check();
     _each((part) => part.tick());
     if (!_inBackground || !isOpen || status == ConnectionStatus.suspended) return;
@@ -327,6 +339,13 @@ final class Session {
     changed();
   }
 
+  /// Resumes the session on a new connection. The app hears of that only if the next attempt fails.
+  void _replaceConnection() {
+    const soon = Duration(milliseconds: 1);
+    const error = RingfleetException(ErrorCode.unreachable, 'the client replaces its connection', retryAfter: soon);
+    _lost(error, Ending.shutdown);
+  }
+
   void _silent({required bool probed}) {
     _lost(timedOut, null);
     if (probed) reconnect();
@@ -336,6 +355,7 @@ final class Session {
   void _lost(RingfleetException error, Ending? ending) {
     final now = scheduler.now;
     final wasWelcomed = welcome != null;
+    final isNewCause = lastError?.message != error.message;
     lastError = error;
     _disconnect();
     tokens.wasRefused |= error.code == ErrorCode.unauthorized || error.code == ErrorCode.tokenExpired;
@@ -345,7 +365,8 @@ final class Session {
     final hasOtherToken = retryMayHelp && _login == null && _logout == null;
     final sparesCall = mayPass && parts.any((part) => part.graceMs != null);
     if (sparesCall || parts.any((part) => part.hasMedia)) _backoff.forgetRefusals();
-    final retries = retryLogin && (_isWanted?.call() ?? true);
+    final hasTime = _isApp || now < _loginBeganAt + _scriptLoginMs;
+    final retries = retriesLogin && hasTime && (_isWanted?.call() ?? true);
     final refused = ending == null
         ? _login != null && !retries
         : _backoff.endsSession(ending, error, now, wasWelcomed: wasWelcomed, hasOtherToken: hasOtherToken);
@@ -357,7 +378,11 @@ final class Session {
     // A node that shuts down hands its clients over. The app only hears of that if the next attempt fails.
     final handedOver = wasWelcomed && ending == Ending.shutdown && error.retryAfter != null;
     if (_login == null && !handedOver) _setStatus(ConnectionStatus.reconnecting, error);
-    if (_login != null && retryLogin) onStatus((status: status, error: error));
+    if (_login != null && retriesLogin) {
+      // The log is for a developer who has no listener.
+      if (isNewCause) logWarning('the login is being retried: ${error.message}');
+      onStatus((status: status, error: error));
+    }
     if (_inBackground) changed();
   }
 

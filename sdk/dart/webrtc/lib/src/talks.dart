@@ -1,16 +1,19 @@
 import 'dart:async';
 
 import 'package:ringfleet/ringfleet.dart';
+import 'package:ringfleet/webrtc.dart';
 
 import 'capture.dart';
 import 'talk.dart';
 
 /// Gives each call of a client a [Talk], until the client is closed.
 ///
-/// Create it in `main`, because a call that is answered on the lock screen builds no widget.
+/// Create it in `main`, because a call that is answered on the lock screen builds no widget. It turns on the client's
+/// options `groups` and `joinable`, unless the app has set them to false.
 final class Talks {
   /// The options are passed to each [Talk].
   Talks(this.client, {this.configuration = const {}, this.onError}) {
+    handleGroups(client);
     client.changes.listen((_) => _follow(), onDone: _changes.close);
     _follow();
   }

@@ -79,22 +79,15 @@ extension Call {
     }
 
     /// Rings another user like a consulted add, and hangs up as soon as that user rings. If it fails, or the task is
-    /// canceled before that, this user stays in the call.
+    /// canceled before that, this user stays in the call. If nobody takes the call, it rings at this user again as a
+    /// call with ``Status/returned``.
     ///
     /// - Throws: ``RingfleetError`` like an add, with the cause `MEMBER_BUSY` or `NOT_RINGING`, or with the code
     ///   `timeout` after 15 seconds.
     public func transfer(
         _ user: String, content: String = "", expire: Duration? = nil, noResponse: Duration? = nil
     ) async throws {
-        try await transfer(user, content: content, expire: expire, noResponse: noResponse, returns: false)
-    }
-
-    /// With `returns`, this user rings again if nobody takes the call. That call has ``Status/returned``.
-    public func transfer(
-        _ user: String, content: String = "", expire: Duration? = nil, noResponse: Duration? = nil, returns: Bool
-    ) async throws {
-        try await beginTransfer(user, content: content, expire: expire, noResponse: noResponse, returns: returns)
-            .result(in: self)
+        try await beginTransfer(user, content: content, expire: expire, noResponse: noResponse).result(in: self)
     }
 
     /// Stops the ring of this call's transfer. The call then rings here as a new call with ``Status/returned``.
@@ -115,9 +108,9 @@ extension Call {
     }
 
     package func beginTransfer(
-        _ user: String, content: String, expire: Duration? = nil, noResponse: Duration? = nil, returns: Bool
+        _ user: String, content: String, expire: Duration? = nil, noResponse: Duration? = nil
     ) throws -> Adding {
-        try core.run { try record.membership.transfer(to: user, terms(content, expire, noResponse), returns: returns) }
+        try core.run { try record.membership.transfer(to: user, terms(content, expire, noResponse)) }
     }
 
     package func beginTakeBack() throws -> TakeBack {

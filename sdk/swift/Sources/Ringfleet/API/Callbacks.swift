@@ -6,8 +6,9 @@ extension Client {
     /// Whether the client has a session that is not logging out.
     package var isLoggedIn: Bool { core.read { core.session.isOpen } }
 
+    /// The login fails with its first connection, because apps for Agora's interface have their own retries.
     package func beginLogin(as user: String) -> Attempt<Void> {
-        core.run { core.session.login(as: user) }
+        core.run { core.session.login(as: user, retrying: false) }
     }
 
     package func beginLogout() -> Promise<Void> {

@@ -161,13 +161,22 @@ extension Client {
     public func registerPush(_ registration: PushRegistration) async throws {
         let frame = QueryFrame(app: registration.app, token: registration.token, sandbox: registration.sandbox.ifSet)
         try await ask(Query(kind: .registerPush, frame: frame, lane: .push))
+        core.run { core.ownsPushRegistration = true }
     }
 
     /// Removes one registration of the user, or without an argument all that were made under this ``device``. When the
     /// user signs out, wait for it before ``logout()``.
+    ///
+    /// - Throws: ``RingfleetError`` with the code `invalidArgument` if there is no token, ``device`` is random, and
+    ///   this client has registered nothing. The registration of an earlier start then has another device id.
     public func unregisterPush(_ registration: PushRegistration? = nil) async throws {
         let frame = QueryFrame(app: registration?.app, token: registration?.token.nonEmpty)
         try await ask(Query(kind: .unregisterPush, frame: frame, lane: .push))
+        if frame.token != nil || core.read({ core.ownsPushRegistration }) { return }
+        throw RingfleetError(
+            .invalidArgument,
+            "unregisterPush cannot find a registration from an earlier start of the app, because the device id is "
+                + "random: pass the registration, or give the client a stored device id")
     }
 
     @discardableResult

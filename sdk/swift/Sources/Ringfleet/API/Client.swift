@@ -24,7 +24,7 @@ public final class Client: Sendable {
         public var user: String?
         /// The id of this device. The default is random. An app that gets pushes should store it, so that it is the
         /// same device after each start. Two clients must not use the same id at a time.
-        public var device = "swift-" + UUID().hex
+        public var device = "swift-" + UUID().hex { didSet { hasRandomDevice = false } }
         /// Fetches a token that your server has signed for the user. It is called for each login, when a token expires
         /// soon, and when a node has refused one. Leave it out for a node in development mode.
         public var token: TokenProvider?
@@ -39,16 +39,14 @@ public final class Client: Sendable {
         /// the answer of one call ends the other calls.
         public var callWaiting = false
         /// Lets calls outlive a restart of the app and move between devices (docs/apps/long-calls.md). Set it only if
-        /// the app handles ``Call/Status/peerJoins``.
-        public var joinable = false
-        /// Lets calls have more than two users (docs/apps/groups.md). It includes ``joinable``.
-        public var groups = false
-        /// Makes ``Client/login()`` try again while no node can be reached or the token function fails.
-        /// ``Client/connectionChanges`` reports each failure with the state `connecting`. The attempts pause while the
-        /// app is in the background. A login that a node rejects for good, such as `UNAUTHORIZED`, still fails.
-        public var retryLogin = false
+        /// the app handles ``Call/Status/peerJoins``. With nil it is on if ``MediaEngine/handlesGroups`` is true.
+        public var joinable: Bool?
+        /// Lets calls have more than two users and be transferred (docs/apps/groups.md). It includes ``joinable``.
+        /// With nil it is on if ``MediaEngine/handlesGroups`` is true, unless ``joinable`` is false.
+        public var groups: Bool?
         public var transport: any Transport = SystemTransport()
         public var clock: any SessionClock = SystemClock()
+        private(set) var hasRandomDevice = true
 
         public init(urls: [URL]) {
             self.urls = urls
@@ -74,7 +72,7 @@ public final class Client: Sendable {
     public convenience init(url: URL, user: String? = nil, device: String? = nil, token: TokenProvider? = nil) throws {
         var configuration = Configuration(urls: [url])
         configuration.user = user
-        configuration.device = device ?? configuration.device
+        if let device { configuration.device = device }
         configuration.token = token
         try self.init(configuration)
     }
@@ -93,15 +91,24 @@ public final class Client: Sendable {
         core.read { core.session.connectionChanges.stream() }
     }
 
-    /// Logs in, and throws if the node refuses or, without ``Configuration/retryLogin``, if the first connection fails.
-    /// During a session it does the same as ``networkChanged()``.
+    /// Logs in, and tries again while no node can be reached or the token function fails. ``connectionChanges`` reports
+    /// each failure with the state `connecting`, and the log gets each new cause. The attempts pause while the app is
+    /// in the background. During a session it does the same as ``networkChanged()``.
+    ///
+    /// An app waits until the login succeeds. In a program without an app bundle the first failure after 15 seconds is
+    /// thrown, so that a script with a wrong URL ends. A login that a node rejects for good throws at once.
     public func login() async throws {
         try await core.run { core.session.login() }.get()
     }
 
-    /// Begins a login that is retried even without ``Configuration/retryLogin``.
-    package func beginRetriedLogin() {
-        core.run { _ = core.session.login(retrying: true) }
+    /// Does the same as ``login()`` without waiting.
+    package func beginLogin() {
+        core.run { _ = core.session.login() }
+    }
+
+    /// Turns on those of the options `groups` and `joinable` that the app has not set.
+    package func handleGroups() {
+        core.run { core.phone.handlesGroups = true }
     }
 
     /// Ends the session and its calls. Push registrations stay.

@@ -72,10 +72,11 @@ final class Membership {
         return adding
     }
 
-    func transfer(to user: String, _ terms: InvitationTerms, returns: Bool) throws -> Adding {
+    func transfer(to user: String, _ terms: InvitationTerms) throws -> Adding {
         try checkAdd(user)
         guard nodeRings else { throw RingfleetError(callCause: "GROUPS_UNSUPPORTED") }
-        return begin(user, terms, QueryFrame(transfer: true, returns: returns.ifSet))
+        // A node of the previous release returns a transfer only on request.
+        return begin(user, terms, QueryFrame(transfer: true, returns: true))
     }
 
     func takeBack() throws -> TakeBack {

@@ -2,12 +2,17 @@
 /// one device"): a double tap rings once, and the answer of one call ends the other calls.
 final class Phone: SessionPart {
     var allowsCallWaiting = false
-    var isJoinable = false
-    var allowsGroups = false
+    /// The app's options. They are nil if the app has not set them.
+    var wantsJoins: Bool?
+    var wantsGroups: Bool?
+    /// The app's media connects each member, and connects again after a join.
+    var handlesGroups = false
     /// The statuses of the calls that have not ended, after each change.
     let changes = Broadcast<[Call.Status]>()
 
     private unowned let core: Core
+    /// Whether the last Login has said that the app knows groups.
+    private var hasAnnouncedGroups = false
     /// The calls that have not ended, or whose legs are still reported.
     private var all: [CallRecord] = []
     /// The last incoming calls that are over. A late push must find its call, and not make a new one.
@@ -145,7 +150,12 @@ final class Phone: SessionPart {
         }
     }
 
+    var allowsGroups: Bool { wantsGroups ?? (handlesGroups && wantsJoins != false) }
+    var isJoinable: Bool { allowsGroups || (wantsJoins ?? handlesGroups) }
+    var needsNewLogin: Bool { allowsGroups && !hasAnnouncedGroups }
+
     func prepare(_ login: inout Login) {
+        hasAnnouncedGroups = allowsGroups
         login.groups = allowsGroups.ifSet
     }
 

@@ -9,6 +9,8 @@ final class Core: @unchecked Sendable {
     let renewal: TokenRenewal
     let limits: MessageLimits
     let peerMessages: PeerMessages
+    /// Whether the nodes have the app's push registration, if there is one, under this client's device id.
+    var ownsPushRegistration: Bool
     private(set) lazy var phone = Phone(core: self)
     private(set) lazy var joins = Joins(core: self)
     private(set) lazy var arrivals = Arrivals(core: self)
@@ -23,11 +25,12 @@ final class Core: @unchecked Sendable {
         renewal = TokenRenewal(session: session)
         limits = MessageLimits(session: session)
         peerMessages = PeerMessages(session: session, limits: limits)
+        ownsPushRegistration = !configuration.hasRandomDevice
 
         scheduler.owner = self
         phone.allowsCallWaiting = configuration.callWaiting
-        phone.isJoinable = configuration.joinable || configuration.groups
-        phone.allowsGroups = configuration.groups
+        phone.wantsJoins = configuration.joinable
+        phone.wantsGroups = configuration.groups
         invitations.hasListener = { [unowned self] in arrivals.hasListener }
         invitations.holdsSends = { [unowned self] in phone.isHangingUp }
         // Invitations come before calls, because a leg ends only after its invitation.

@@ -10,6 +10,8 @@ final class Session {
     /// An attempt that is older than this is replaced when the app asks for a reconnect.
     private static let staleAttempt = Duration.seconds(1)
     private static let logoutTime = Duration.seconds(10)
+    /// A script's login fails with the first attempt that reaches no node after this time.
+    private static let scriptLoginTime = Duration.seconds(15)
 
     let scheduler: Scheduler
     let transport: any Transport
@@ -32,9 +34,13 @@ final class Session {
     private let picture: String?
     /// Only a push has asked for the login that is in progress.
     private var isLoginForPush = false
-    private let retriesEachLogin: Bool
     /// The login that is in progress continues after a failure.
-    private var retriesLogin = false
+    private var retriesLogin = true
+    private var loginBeganAt = Duration.zero
+    /// The message of the last failure that was logged for this login.
+    private var loggedFailure: String?
+    /// An app waits for its login without a limit. A program that calls `suspend` or `resume` is an app, too.
+    private var isApp = Program.isApp
     private var connection: Connection?
     private var liveness = Liveness()
     private var retries = Retries()
@@ -54,7 +60,6 @@ final class Session {
         device = configuration.device
         name = configuration.name.map { Check.repaired($0, maxBytes: Check.maxName) }
         picture = (configuration.picture?.absoluteString).flatMap { $0.utf8.count <= Check.maxPicture ? $0 : nil }
-        retriesEachLogin = configuration.retryLogin
         self.tokens = tokens
         self.scheduler = scheduler
     }
@@ -92,10 +97,9 @@ final class Session {
 
     /// If a logout is in progress, the login begins after it.
     @discardableResult
-    func login(as user: String? = nil, retrying: Bool = false) -> Attempt<Void> {
+    func login(as user: String? = nil, retrying: Bool = true) -> Attempt<Void> {
         isLoginForPush = false
-        if pendingLogin == nil { retriesLogin = retriesEachLogin }
-        if retrying { retriesLogin = true }
+        if pendingLogin == nil { retriesLogin = retrying }
         if isLoginPaused { hurryLogin() }
         if let pendingLogin { return pendingLogin.attempt }
         if isOpen {
@@ -143,6 +147,7 @@ final class Session {
 
     func setInBackground(_ isInBackground: Bool) {
         self.isInBackground = isInBackground
+        isApp = true
         if !isInBackground { reconnect() }
     }
 
@@ -159,6 +164,7 @@ final class Session {
     }
 
     func tick() {
+        if welcome != nil && logout == nil && parts.contains(where: \.needsNewLogin) { replaceConnection() }
         if welcome == nil, let connection, scheduler.isDue(connection.beganAt + Self.attemptTime) {
             lost(Loss(error: .timeout))
         }
@@ -217,6 +223,7 @@ final class Session {
 
     private func beginLogin() {
         requestedUser = pendingLogin?.user ?? requestedUser
+        (loginBeganAt, loggedFailure) = (now, nil)
         setState(.connecting)
         connect()
     }
@@ -313,7 +320,8 @@ final class Session {
         }
         let hasLoggedOut = wasWelcomed && logout?.isSent == true && logoutReadiness == .ready
         let isRetried = isFirstLogin && retriesLogin && isLoginWanted
-        let loginFails = isFirstLogin && loss.ending == nil && !isRetried
+        let hasTime = isApp || now < loginBeganAt + Self.scriptLoginTime
+        let loginFails = isFirstLogin && loss.ending == nil && !(isRetried && hasTime)
         if isFinal || hasLoggedOut || loginFails { return end(loss.error) }
 
         logout?.isSent = false
@@ -322,7 +330,20 @@ final class Session {
         // After a shutdown another node usually takes the client at once. If not, the next error is reported.
         let isHandOver = wasWelcomed && loss.error.code == .shutdown && loss.error.retryAfter != nil
         if !isFirstLogin && !isHandOver { setState(.reconnecting, loss.error) }
-        if isRetried { connectionChanges.send(ConnectionChange(state: state, error: loss.error), on: scheduler) }
+        if isRetried { reportAttempt(loss.error) }
+    }
+
+    /// The log is for a developer who has no listener. It leaves out a failure that only repeats the last one.
+    private func reportAttempt(_ error: RingfleetError) {
+        if error.message != loggedFailure { Program.warn("the login is being retried: \(error.message)") }
+        loggedFailure = error.message
+        connectionChanges.send(ConnectionChange(state: state, error: error), on: scheduler)
+    }
+
+    /// Resumes the session on a new connection. The app hears of that only if the next attempt fails.
+    private func replaceConnection() {
+        let error = RingfleetError(.shutdown, "the client replaces its connection", retryAfter: .milliseconds(1))
+        lost(Loss(error: error, ending: 4000))
     }
 
     private func end(_ error: RingfleetError, byApp: Bool = false) {

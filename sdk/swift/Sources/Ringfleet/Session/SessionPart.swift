@@ -10,6 +10,8 @@ protocol SessionPart: AnyObject {
     var wantsLogin: Bool { get }
     /// Whether it has a call whose media has connected. Then refused tokens do not end the session.
     var hasMedia: Bool { get }
+    /// Whether it has changed in a way that only a Login can tell the node.
+    var needsNewLogin: Bool { get }
     var logoutReadiness: LogoutReadiness { get }
 
     /// Adds its state to a Login.
@@ -37,6 +39,7 @@ extension SessionPart {
     var grace: Duration? { nil }
     var wantsLogin: Bool { false }
     var hasMedia: Bool { false }
+    var needsNewLogin: Bool { false }
     var logoutReadiness: LogoutReadiness { .ready }
 
     func prepare(_ login: inout Login) {}

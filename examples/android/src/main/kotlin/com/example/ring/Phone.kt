@@ -33,8 +33,6 @@ class Phone(app: Application, account: Account) {
     }
 
     init {
-        client.retryLogin = true
-        client.isJoinable = true // the other side may reload its page
         telecom.subscribe { media.keys.retainAll(telecom.calls.toSet()) }
         // Without google-services.json Firebase has no app, and getInstance throws.
         if (FirebaseApp.getApps(app).isNotEmpty()) {

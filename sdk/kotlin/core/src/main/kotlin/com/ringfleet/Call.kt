@@ -330,26 +330,15 @@ public class Call internal constructor(internal val live: LiveCall) {
 
     /**
      * Rings another user like a consulted [add], and hangs up as soon as that user rings. If it fails, or the coroutine
-     * is canceled before that, this user stays in the call.
+     * is canceled before that, this user stays in the call. If nobody takes the call, it rings at this user again as a
+     * call with [returned].
      *
      * @throws RingfleetException like [add], with the rule `MEMBER_BUSY` or `NOT_RINGING`, or with the code `TIMEOUT`
      * after 15 s.
      */
     @JvmSynthetic
     public suspend fun transfer(user: String, content: String = "", expireMs: Long = 0, noResponseMs: Long = 0) {
-        transfer(user, content, expireMs, noResponseMs, returns = false)
-    }
-
-    /** With [returns], this user rings again if nobody takes the call. That call has [returned]. */
-    @JvmSynthetic
-    public suspend fun transfer(
-        user: String,
-        content: String = "",
-        expireMs: Long = 0,
-        noResponseMs: Long = 0,
-        returns: Boolean,
-    ) {
-        loop.call { live.membership.transfer(user, content, expireMs, noResponseMs, returns) }.await()
+        loop.call { live.membership.transfer(user, content, expireMs, noResponseMs) }.await()
     }
 
     /** [transfer] for Java. */
@@ -360,14 +349,6 @@ public class Call internal constructor(internal val live: LiveCall) {
         expireMs: Long = 0,
         noResponseMs: Long = 0,
     ): CompletableFuture<Unit> = loop.future { transfer(user, content, expireMs, noResponseMs) }
-
-    public fun transferAsync(
-        user: String,
-        content: String,
-        expireMs: Long,
-        noResponseMs: Long,
-        returns: Boolean,
-    ): CompletableFuture<Unit> = loop.future { transfer(user, content, expireMs, noResponseMs, returns) }
 
     /**
      * Stops the ring of this call's [transfer]. The call then rings here as a new call with [returned]. Canceling the

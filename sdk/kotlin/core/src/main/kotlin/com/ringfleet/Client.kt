@@ -3,6 +3,7 @@ package com.ringfleet
 import com.ringfleet.internal.Countdown
 import com.ringfleet.internal.Crossing
 import com.ringfleet.internal.Group
+import com.ringfleet.internal.InternalRingfleetApi
 import com.ringfleet.internal.Joins
 import com.ringfleet.internal.Json
 import com.ringfleet.internal.Loop
@@ -70,6 +71,10 @@ public class Client(
     private val crossing = Crossing(session)
     private val reception = Reception(session, phone, crossing)
 
+    /** Whether the nodes have the app's push registration, if there is one, under [device]. */
+    @Volatile
+    private var ownsRegistration = device != null
+
     init {
         session.parts += listOf(queries, joins, phone, peerMessages)
         session.invitations.listener = reception
@@ -110,25 +115,26 @@ public class Client(
 
     /**
      * Lets calls outlive a restart of the app and move between devices (docs/apps/long-calls.md). Set it before
-     * [login], and only if the app handles [Call.peerJoined].
+     * [login], and only if the app handles [Call.peerJoined]. The default is true in an app that has the module
+     * ringfleet-webrtc.
      */
     public var isJoinable: Boolean
         get() = loop.read { phone.joinable }
-        set(value) = loop.call { phone.joinable = value }
-
-    /** Lets calls have more than two users (docs/apps/groups.md). It includes [isJoinable]. Set it before [login]. */
-    public var allowsGroups: Boolean
-        get() = loop.read { session.allowsGroups }
-        set(value) = loop.call { session.allowsGroups = value }
+        set(value) = loop.call { session.wantsJoins = value }
 
     /**
-     * Makes [login] try again while no node can be reached or the token function fails. [connectionChanges] reports
-     * each failure with the state `CONNECTING`. The attempts pause between [suspend] and [resume]. A login that a node
-     * rejects for good, such as `UNAUTHORIZED`, still fails.
+     * Lets calls have more than two users and be transferred (docs/apps/groups.md). It includes [isJoinable]. Set it
+     * before [login]. The default is true in an app that has the module ringfleet-webrtc, unless [isJoinable] is set to
+     * false.
      */
-    public var retryLogin: Boolean
-        get() = loop.read { session.retryLogin }
-        set(value) = loop.call { session.retryLogin = value }
+    public var allowsGroups: Boolean
+        get() = loop.read { session.allowsGroups }
+        set(value) = loop.call { session.wantsGroups = value }
+
+    /** Makes [login] fail with its first connection, because apps for Agora's interface have their own retries. */
+    @InternalRingfleetApi
+    @JvmSynthetic
+    public fun failLoginAtOnce(): Unit = loop.call { session.retriesLogin = false }
 
     /**
      * Sets the name and the URL of the picture that the other side of a call sees. Call it before [login]. Only a node
@@ -139,8 +145,13 @@ public class Client(
         loop.call { session.profile = profileFields(name, picture) }
 
     /**
-     * Logs in. It fails if the node refuses or, without [retryLogin], if the first connection fails. Afterwards the
-     * client reconnects by itself. During a session it checks the connection, and ends a suspension.
+     * Logs in, and tries again while no node can be reached or the token function fails. [connectionChanges] reports
+     * each failure with the state `CONNECTING`, and the log gets each new cause. The attempts pause between [suspend]
+     * and [resume]. Afterwards the client reconnects by itself. During a session it checks the connection, and ends a
+     * suspension.
+     *
+     * An Android app waits until the login succeeds. In any other program the first failure after 15 s is thrown, so
+     * that a script with a wrong URL ends. A login that a node rejects for good, such as `UNAUTHORIZED`, fails at once.
      */
     @JvmSynthetic
     public suspend fun login(): Unit = loop.call(session::login).await()
@@ -348,7 +359,10 @@ public class Client(
      * returns when the registration is stored, and fails after 30 s.
      */
     @JvmSynthetic
-    public suspend fun registerPush(registration: PushRegistration): Unit = queries.registerPush(registration)
+    public suspend fun registerPush(registration: PushRegistration) {
+        queries.registerPush(registration)
+        ownsRegistration = true
+    }
 
     public fun registerPushAsync(registration: PushRegistration): CompletableFuture<Unit> =
         loop.future { registerPush(registration) }
@@ -361,20 +375,27 @@ public class Client(
         try {
             auxiliary.loop.call(auxiliary::login)
             requests.registerPush(registration)
+            ownsRegistration = true
         } finally {
             auxiliary.loop.call(auxiliary::abandon)
         }
     }
 
-    /** Removes one registration, or all of this [device]. When the user signs out, call it before [logout]. */
+    /**
+     * Removes one registration, or all of this [device]. When the user signs out, call it before [logout].
+     *
+     * @throws RingfleetException with the code `INVALID_ARGUMENT` if there is no token, [device] is random, and this
+     * client has registered nothing. The registration of an earlier start then has another device id.
+     */
     @JvmSynthetic
-    public suspend fun unregisterPush(registration: PushRegistration? = null): Unit = queries.changePushRegistration(
-        "unregisterPush",
-        Json.of(
-            "app" to registration?.app,
-            "token" to registration?.token,
-        ),
-    )
+    public suspend fun unregisterPush(registration: PushRegistration? = null) {
+        val fields = Json.of("app" to registration?.app, "token" to registration?.token)
+        queries.changePushRegistration("unregisterPush", fields)
+        checkArgument(ownsRegistration || !registration?.token.isNullOrEmpty()) {
+            "unregisterPush cannot find a registration from an earlier start of the app, because the device id is " +
+                "random: pass the registration, or give the client a stored device id"
+        }
+    }
 
     @JvmOverloads
     public fun unregisterPushAsync(registration: PushRegistration? = null): CompletableFuture<Unit> =

@@ -8,7 +8,7 @@ import org.junit.Test
 /** The conformance suite has the retries in the foreground. */
 class RetryLoginTest {
     private val world = FakeWorld()
-    private val client = Client("ws://node", user = "bob", platform = world.platform).apply { retryLogin = true }
+    private val client = Client("ws://node", user = "bob", platform = world.platform)
     private var last: ConnectionChange? = null
 
     @Before

@@ -2,3 +2,6 @@
 -keep class org.webrtc.** { *; }
 -keep class org.jni_zero.JniInit { *; }
 -keep class org.jni_zero.JniUtil { *; }
+
+# The client looks for this class by name, to learn that the app's media handles groups.
+-keep class com.ringfleet.webrtc.CallMedia

@@ -38,7 +38,6 @@ class Device(options: Json, private val output: Output, platform: Platform, scop
     init {
         client.isJoinable = options.boolean("joinable")
         client.allowsGroups = options.boolean("groups")
-        client.retryLogin = options.boolean("retryLogin")
         client.setProfile(options.string("name"), options.string("picture"))
         client.connectionChanges.subscribe {
             output.emit("connection", "state" to it.state.word, "code" to it.error?.code)
@@ -101,7 +100,7 @@ class Device(options: Json, private val output: Output, platform: Platform, scop
                 return fieldsOf(add(command.string("callee"), command.string("content"), consulted = consulted))
             }
             "transfer" -> with(refs[ref] as Call) {
-                transfer(command.string("callee"), command.string("content"), returns = command.boolean("returns"))
+                transfer(command.string("callee"), command.string("content"))
             }
             "takeBack" -> (refs[ref] as Call).takeBack()
             "cancelAdd" -> (refs[ref] as Call).cancelAdd(command.string("callee"))

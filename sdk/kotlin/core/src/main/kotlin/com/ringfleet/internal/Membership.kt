@@ -67,10 +67,11 @@ internal class Membership(private val live: LiveCall, private val queries: Queri
         return resultOf(user, record.ended)
     }
 
-    fun transfer(user: String, content: String, expireMs: Long, noResponseMs: Long, returns: Boolean): Transfer {
+    fun transfer(user: String, content: String, expireMs: Long, noResponseMs: Long): Transfer {
         val terms = checkAdd(user, content, expireMs, noResponseMs)
         if (!nodeRings) throw callError("GROUPS_UNSUPPORTED")
-        val add = begin(user, terms, Json.of("transfer" to true, "returns" to returns))
+        // A node of the previous release returns a transfer only on request.
+        val add = begin(user, terms, Json.of("transfer" to true, "returns" to true))
         val result = Promise<Outcome>(loop)
         add.ended.then {
             add.takeBackFrame?.let { takeBack = TakeBack(session, queries, it) }

@@ -22,8 +22,7 @@ internal class Phone(val session: Session, val limits: MessageLimits, val querie
     val calls = Observed<List<Call>>(loop, emptyList())
     val turnedAway = Emitter<TurnedAway>(loop)
     val joinedCalls = Emitter<Call>(loop)
-    var joinable = false
-        get() = field || session.allowsGroups
+    val joinable: Boolean get() = session.isJoinable
 
     override val isActive: Boolean get() = all.any { it.main.awaitsNode }
     override val needsConnection: Boolean get() = all.any { it.state != CallState.ENDED } || isActive

@@ -85,8 +85,20 @@ internal class Session(
 
     /** The fields of each Login that describe the user. */
     var profile = Json.EMPTY
-    var allowsGroups = false
-    var retryLogin = false
+
+    /** The app's options. They are null if the app has not set them. */
+    var wantsJoins: Boolean? = null
+    var wantsGroups: Boolean? = null
+
+    /** Whether a first login that reaches no node, or gets no token, is tried again. */
+    var retriesLogin = primary == null
+    private var loginBeganAt = 0L
+
+    /** The message of the last failure that was logged for this login. */
+    private var loggedFailure: String? = null
+
+    /** An app waits for its login without a limit. A program that calls `suspend` or `resume` is an app, too. */
+    private var isApp = Program.isApp
 
     /** The app has called `suspend`. */
     private var inBackground = false
@@ -107,11 +119,14 @@ internal class Session(
     val lastWelcome: Welcome get() = resumable ?: defaults
     val user: String get() = lastWelcome.user.ifEmpty { configuredUser }
     val isLoggingIn: Boolean get() = loggingIn != null
+    val allowsGroups: Boolean get() = wantsGroups ?: (Program.hasOwnMedia && wantsJoins != false)
+    val isJoinable: Boolean get() = allowsGroups || (wantsJoins ?: Program.hasOwnMedia)
 
     /** The app's login is not retried in the background, because it might end a call on the user's other device. */
     val isLoginPaused: Boolean get() = awaitsLoginRetry && inBackground && !loginIsForPush
-    private val awaitsLoginRetry: Boolean get() = retryLogin && isLoggingIn && attemptUntil == NEVER
-    private val mayRetryLogin: Boolean get() = retryLogin && isLoginWanted
+    private val awaitsLoginRetry: Boolean get() = retriesLogin && isLoggingIn && attemptUntil == NEVER
+    private val hasTimeToLogIn: Boolean get() = isApp || timers.now < loginBeganAt + SCRIPT_LOGIN_MS
+    private val mayRetryLogin: Boolean get() = retriesLogin && hasTimeToLogIn && isLoginWanted
     private val isLoginWanted: Boolean
         get() = !loginIsForPush || invitations.records.live.any { it.expected?.isWaiting == true }
 
@@ -155,6 +170,8 @@ internal class Session(
             }
             else -> {
                 loggingIn = done
+                loginBeganAt = timers.now
+                loggedFailure = null
                 setState(ConnectionState.CONNECTING)
                 connect()
             }
@@ -191,10 +208,12 @@ internal class Session(
     }
 
     fun suspend() {
+        isApp = true
         inBackground = true
     }
 
     fun resume() {
+        isApp = true
         inBackground = false
         reconnect()
     }
@@ -273,7 +292,14 @@ internal class Session(
         backoff.failed(wasConnected, if (code == Ending.REPLACED) 0 else error.retryAfterMs, handedOver, gracesMs)
         // After a shutdown another node usually accepts the client at once. If not, the next error is reported.
         if (!isLoggingIn && !(wasConnected && handedOver)) setState(ConnectionState.RECONNECTING, error)
-        if (isLoggingIn && retryLogin) changes.emit(ConnectionChange(state, error))
+        if (isLoggingIn && retriesLogin) reportAttempt(error)
+    }
+
+    /** The log is for a developer who has no listener. It leaves out a failure that only repeats the last one. */
+    private fun reportAttempt(error: RingfleetException) {
+        if (error.message != loggedFailure) Program.warn("the login is being retried: ${error.message}")
+        loggedFailure = error.message
+        changes.emit(ConnectionChange(state, error))
     }
 
     private fun endsSession(code: Int, error: RingfleetException, wasConnected: Boolean): Boolean {
@@ -448,6 +474,9 @@ internal class Session(
         val defaults = Welcome()
         const val ATTEMPT_MS = 10_000L
         const val LOGOUT_MS = 10_000L
+
+        /** A script's login fails with the first attempt that reaches no node after this time. */
+        const val SCRIPT_LOGIN_MS = 15_000
 
         /** An attempt that is older than this is replaced when the app asks for a reconnect. */
         const val STALE_ATTEMPT_MS = 1_000

@@ -117,12 +117,12 @@ class TalkingTest : PhoneTest() {
 
     @Test
     fun `a joined call stays muted, and begins without the camera`() {
-        val laptop = login("bob").apply { isJoinable = true }
+        val laptop = login("bob")
         laptop.incoming.subscribe {
             it.mute(true)
             it.accept()
         }
-        theirs = alice.apply { isJoinable = true }.call("bob", video = true).also(::negotiate)
+        theirs = alice.call("bob", video = true).also(::negotiate)
         device.until("the mute") { theirs.isJoinable && bob.isMuted }
         startInBackground()
         phone.telecom.coordinator.setForeground(true)

@@ -157,6 +157,7 @@ internal class RtmClientImpl(private val url: String, @Volatile private var list
             client.connectionChanges.subscribe(::connectionChanged)
             client.messages.subscribe { listener?.onMessageReceived(decodeMessage(it.text), it.from) }
             calls.listen()
+            client.failLoginAtOnce()
             if (withTimeoutOrNull(LOGIN_TIMEOUT_MS) { client.login() } == null) {
                 timedOut = true
                 client.logout()

@@ -12,7 +12,7 @@ import javax.crypto.Mac
 import javax.crypto.spec.SecretKeySpec
 import org.junit.rules.ExternalResource
 
-/** A real node on loopback that asks for tokens. Its binary is TEST_NODE, or is built here. */
+/** A real node on loopback with tokens and Agora's device policy. Its binary is TEST_NODE, or is built here. */
 class TestNode(private vararg val flags: String) : ExternalResource() {
     private val folder = Files.createTempDirectory("ringfleet-kotlin").toFile()
 
@@ -27,7 +27,7 @@ class TestNode(private vararg val flags: String) : ExternalResource() {
 
     fun token(user: String, seconds: Int = 3_600): String {
         fun encode(bytes: ByteArray) = Base64.getUrlEncoder().withoutPadding().encodeToString(bytes)
-        val claims = """{"sub":"$user","exp":${System.currentTimeMillis() / 1_000 + seconds}}"""
+        val claims = """{"sub":"$user","aud":"ringfleet","exp":${System.currentTimeMillis() / 1_000 + seconds}}"""
         val text = listOf("""{"alg":"HS256"}""", claims).joinToString(".") { encode(it.toByteArray()) }
         val mac = Mac.getInstance("HmacSHA256").apply { init(SecretKeySpec(key.toByteArray(), algorithm)) }
         return "$text.${encode(mac.doFinal(text.toByteArray()))}"
@@ -44,7 +44,7 @@ class TestNode(private vararg val flags: String) : ExternalResource() {
         val secret = File(folder, "secret").apply { writeText(key) }
         val command = listOf(binary, "--client-address", ports[0], "--admin-address", ports[1]) +
             listOf("--peer-address", ports[2], "--gossip-address", "off", "--api-address", "off") +
-            listOf("--auth", "jwt", "--token-secret-file", secret.path) + flags
+            listOf("--auth", "jwt", "--token-secret-file", secret.path, "--device-policy", "single") + flags
         val log = File(folder, "log")
         process = ProcessBuilder(command).directory(folder).redirectErrorStream(true).redirectOutput(log).start()
         val deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1)

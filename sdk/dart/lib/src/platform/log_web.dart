@@ -1,0 +1,3 @@
+import 'dart:async';
+
+void writeLog(String line) => Zone.current.print(line);
