@@ -71,7 +71,7 @@ func withBrand(t *testing.T, config ringfleet.Config, test func(*testing.T, *bra
 	t.Helper()
 	b := &brand{places: map[string]bool{}}
 	config.Decide = b.decide
-	config.Events = events.Config{Unsent: true, Sinks: []events.SinkConfig{{
+	config.Events = events.Config{Sinks: []events.SinkConfig{{
 		Name: "brand", Sink: b, Kinds: []invitation.EventKind{invitation.EventEnded, invitation.EventCallEnded},
 	}}}
 	synctest.Test(t, func(t *testing.T) {

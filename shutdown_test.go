@@ -21,22 +21,20 @@ type willingSink struct{}
 func (willingSink) Deliver(context.Context, []events.Encoded) error { return nil }
 
 func TestShutdownAfterOneCallDoesNotWait(t *testing.T) {
-	for _, unsent := range []bool{false, true} {
-		for _, history := range []bool{false, true} {
-			for _, names := range [][]string{{"a"}, {"a", "b"}} {
-				t.Run(fmt.Sprintf("unsent %v, history %v, nodes %v", unsent, history, names), func(t *testing.T) {
-					synctest.Test(t, func(t *testing.T) { shutDownAfterOneCall(t, unsent, history, names) })
-				})
-			}
+	for _, history := range []bool{false, true} {
+		for _, names := range [][]string{{"a"}, {"a", "b"}} {
+			t.Run(fmt.Sprintf("history %v, nodes %v", history, names), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) { shutDownAfterOneCall(t, history, names) })
+			})
 		}
 	}
 }
 
-func shutDownAfterOneCall(t *testing.T, unsent, history bool, names []string) {
+func shutDownAfterOneCall(t *testing.T, history bool, names []string) {
 	t.Helper()
 	config := ringfleet.Config{
 		MayInvite: func(context.Context, invitation.User, invitation.User) (bool, error) { return true, nil },
-		Events:    events.Config{Unsent: unsent, Sinks: []events.SinkConfig{{Name: "sink", Sink: willingSink{}}}},
+		Events:    events.Config{Sinks: []events.SinkConfig{{Name: "sink", Sink: willingSink{}}}},
 	}
 	if history {
 		config.Store, config.HistoryRetention = testdb.SQLite(t), time.Hour

@@ -40,10 +40,6 @@ type Config struct {
 	Backlog int
 	// SaveContent lets the backlog keep the texts that Content adds. By default they are never stored.
 	SaveContent bool
-	// Unsent adds an ended event for each invitation that may-invite has not refused, but that has never begun. So a back
-	// end that reserves something in may-invite always learns when to release it. The event has the outcome "forgotten"
-	// and the state IDLE.
-	Unsent bool
 }
 
 const (

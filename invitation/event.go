@@ -125,7 +125,8 @@ type Event struct {
 	MemberHashes string
 }
 
-// Unsent reports whether e is the ended event of an invitation that has never begun; see events.Config.Unsent.
+// Unsent reports whether e is the ended event of an invitation that may-invite has not refused, but that has
+// never begun. It tells a back end to release what it has reserved.
 func (e *Event) Unsent() bool {
 	return e.Kind == EventEnded && e.Outcome == Forgotten && e.Local == LocalIdle
 }

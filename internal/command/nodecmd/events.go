@@ -22,7 +22,6 @@ import (
 
 // eventSettings are the settings for events to back ends (docs/backends/events.md).
 type eventSettings struct {
-	unsent      bool
 	urls        list
 	secretFile  string
 	batch       int
@@ -121,8 +120,6 @@ func (s *eventSettings) register(f *flag.FlagSet) {
 			"more than 0")
 	f.BoolVar(&s.saveContent, "events-save-content", false,
 		"let the store keep the texts of events-content while an event waits for its receiver")
-	f.BoolVar(&s.unsent, "events-unsent", false,
-		"also send ended for a call that may-invite has not refused, but that never begins")
 	f.BoolVar(&s.content, "events-content", false, "include the content of invitations and the responses in events")
 	f.StringVar(&s.source, "events-source", "/ringfleet", "the `source` of events, the same on all nodes")
 }
@@ -146,7 +143,7 @@ func (s *eventSettings) setsBacklog() bool {
 func (s *eventSettings) resolve(idle bool) (events.Config, error) {
 	config := events.Config{
 		Queue: s.queue, MaxAge: time.Duration(s.age), Content: s.content, Source: s.source, Backlog: s.backlog,
-		SaveContent: s.saveContent, Unsent: s.unsent,
+		SaveContent: s.saveContent,
 	}
 	var errs []error
 	if s.queue < 1 || s.backlog < 1 {

@@ -102,9 +102,7 @@ func (s *Source) Happened(kind invitation.EventKind, stage homes.Stage, final bo
 		return // no event has asked the back end to wake a device
 	}
 	v, terms := stage.View, stage.View.Terms
-	if s.config.Events.Unsent {
-		s.questions.begun(terms.ID)
-	}
+	s.questions.begun(terms.ID)
 	e := &invitation.Event{
 		Kind: kind, ID: terms.ID, At: s.config.WallClock().UnixMicro(), Caller: terms.Caller,
 		CallerDevice: terms.CallerDevice(),

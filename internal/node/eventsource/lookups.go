@@ -29,7 +29,7 @@ func (s *Source) awaitLookups(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			s.config.Logger.Warn("group_ended may be missing: lookups left at shutdown", "lookups", s.pendingLookups(),
-				"also_for_unsent_calls", s.config.Events.Unsent)
+				"unsent_calls", s.questions.count())
 			return
 		case <-time.After(lookupPoll):
 		}

@@ -34,7 +34,7 @@ type question struct {
 
 // Asking is called before may-invite gets a question. Call done when the hook has returned.
 func (s *Source) Asking(q *invitation.Question) (done func(refused bool)) {
-	if s == nil || !s.config.Events.Unsent || q.Device == "" {
+	if s == nil || q.Device == "" {
 		return func(bool) {}
 	}
 	all, latest := &s.questions, &question{Question: *q}
