@@ -62,7 +62,7 @@ func (r *reception) talk(t *testing.T, caller, callee invitation.User) (out, in 
 
 func (r *reception) transfer(t *testing.T, to invitation.User) error {
 	t.Helper()
-	return r.ofDesk.Transfer(t.Context(), to, client.CallOptions{Returns: true, Content: "note"})
+	return r.ofDesk.Transfer(t.Context(), to, client.CallOptions{Content: "note"})
 }
 
 func TestATransferReturns(t *testing.T) {

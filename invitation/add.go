@@ -11,7 +11,7 @@ type Add struct {
 
 	Transfer, Consulted bool // as in [Adder]
 	Cancel              bool
-	Returns             bool // as in [Adder]
+	Returns             bool // the node ignores it, because every transfer returns
 	TakeBack            bool // with the Key of a transfer: the ring stops, and the call returns at once
 }
 
@@ -21,7 +21,7 @@ type Adder struct {
 	Device    Device // the invitation has the id that this device's own send would have
 	Transfer  bool   // the ring goes on after the adder has left the call
 	Consulted bool   // the ring reaches a callee who is busy only with another call of the adder
-	Returns   bool   // with Transfer: the adder rings again if nobody takes the call
+	Returns   bool   // the adder rings again if nobody takes the call; only an older node leaves it out of a transfer
 	// Returned is set, without the fields above, in the invitation that rings the adder again.
 	Returned Return
 	// ReturnedName is the name of the user Returned.From. It is empty unless a connected device of that user has rung.

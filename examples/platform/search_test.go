@@ -258,7 +258,7 @@ func (w *world) call(b *browser) {
 }
 
 func (w *world) stepInCall(l leg) {
-	user, options := w.somebodyFor(l.in), client.CallOptions{Returns: w.rand.IntN(2) == 0}
+	user := w.somebodyFor(l.in)
 	switch w.rand.IntN(3) {
 	case 0:
 		w.note("%s adds %s to %s", l.in.name, user, l.ID())
@@ -266,7 +266,7 @@ func (w *world) stepInCall(l leg) {
 	case 1:
 		w.note("%s transfers %s to %s", l.in.name, l.ID(), user)
 		w.running.Go(func() {
-			err := l.Transfer(w.ctx(), user, options)
+			err := l.Transfer(w.ctx(), user, client.CallOptions{})
 			w.note("the transfer of %s by %s: %v", l.ID(), l.in.name, err)
 		})
 	default:

@@ -34,7 +34,7 @@ func (b backend) Add(
 		AcceptWindowMs: rpc.DurationMs(add.Timers.AcceptWindow), GraceMs: rpc.DurationMs(add.Timers.Grace),
 		LingerMs: rpc.DurationMs(add.Timers.Linger), Cause: string(why), CallId: add.To[:],
 	}
-	r.Adder.Returns = add.Transfer && add.Returns
+	r.Adder.Returns = add.Transfer
 	r.TakeBack = add.TakeBack
 	if why == "" && prepared != nil {
 		r.CallGroup = []byte(prepared.Seats)

@@ -53,21 +53,18 @@ func (o *office) takeBackFails(want error) {
 }
 
 func TestTakeBack(t *testing.T) {
-	for _, returns := range []bool{false, true} {
-		options := client.CallOptions{Returns: returns}
-		runOffice(t, fmt.Sprint("while it rings, returns ", returns), nil, func(o *office) {
-			o.must(o.atDesk.Transfer(o.t.Context(), "doctor", options))
-			atDoctor := o.ringing(o.doctor)
-			for range 2 { // as if the first answer was lost
-				o.must(o.atDesk.TakeBack(o.t.Context()))
-			}
-			o.expectEnd(atDoctor, time.Second, invitation.CallNotAccepted)
-			o.expectReturn(invitation.Return{From: "doctor", Reason: invitation.ReturnTakenBack})
-			o.same("further rings", len(o.desk.rings), 0)
-		})
-	}
+	runOffice(t, "while it rings", nil, func(o *office) {
+		o.must(o.atDesk.Transfer(o.t.Context(), "doctor", client.CallOptions{}))
+		atDoctor := o.ringing(o.doctor)
+		for range 2 { // as if the first answer was lost
+			o.must(o.atDesk.TakeBack(o.t.Context()))
+		}
+		o.expectEnd(atDoctor, time.Second, invitation.CallNotAccepted)
+		o.expectReturn(invitation.Return{From: "doctor", Reason: invitation.ReturnTakenBack})
+		o.same("further rings", len(o.desk.rings), 0)
+	})
 	runOffice(t, "after a mistyped id", nil, func(o *office) {
-		o.must(o.atDesk.Transfer(o.t.Context(), "docter", client.CallOptions{Returns: true}))
+		o.must(o.atDesk.Transfer(o.t.Context(), "docter", client.CallOptions{}))
 		o.wait(3 * time.Second)
 		began := time.Now()
 		o.must(o.atDesk.TakeBack(o.t.Context()))
@@ -77,7 +74,7 @@ func TestTakeBack(t *testing.T) {
 		o.expectReturn(invitation.Return{From: "docter", Reason: invitation.ReturnTakenBack})
 	})
 	runOffice(t, "just after a decline", nil, func(o *office) {
-		o.must(o.atDesk.Transfer(o.t.Context(), "doctor", client.CallOptions{Returns: true}))
+		o.must(o.atDesk.Transfer(o.t.Context(), "doctor", client.CallOptions{}))
 		o.ringing(o.doctor).HangUp("")
 		o.wait(time.Second)
 		o.must(o.atDesk.TakeBack(o.t.Context()))
@@ -95,7 +92,7 @@ func TestTakeBack(t *testing.T) {
 func TestTakeBackFails(t *testing.T) {
 	runOffice(t, "without a transfer", nil, func(o *office) { o.takeBackFails(invitation.NotFound) })
 	runOffice(t, "the doctor has answered", nil, func(o *office) {
-		o.must(o.atDesk.Transfer(o.t.Context(), "doctor", client.CallOptions{Returns: true}))
+		o.must(o.atDesk.Transfer(o.t.Context(), "doctor", client.CallOptions{}))
 		atDoctor := o.ringing(o.doctor)
 		o.must(atDoctor.Accept(o.t.Context(), ""))
 		o.takeBackFails(invitation.AlreadyAccept)
@@ -105,7 +102,7 @@ func TestTakeBackFails(t *testing.T) {
 		o.same("rings of the desk", len(o.desk.rings), 0)
 	})
 	runOffice(t, "the patient has hung up", nil, func(o *office) {
-		o.must(o.atDesk.Transfer(o.t.Context(), "doctor", client.CallOptions{Returns: true}))
+		o.must(o.atDesk.Transfer(o.t.Context(), "doctor", client.CallOptions{}))
 		o.atPatient.HangUp("")
 		o.takeBackFails(invitation.AlreadyEnd)
 		o.same("rings of the desk", len(o.desk.rings), 0)
@@ -135,7 +132,7 @@ func TestATakeBackCrossesAnAccept(t *testing.T) {
 			return true, nil
 		})
 		runOffice(t, takes.String(), slow, func(o *office) {
-			o.must(o.atDesk.Transfer(o.t.Context(), "doctor", client.CallOptions{Returns: true}))
+			o.must(o.atDesk.Transfer(o.t.Context(), "doctor", client.CallOptions{}))
 			atDoctor := o.ringing(o.doctor)
 			o.wait(time.Second)
 			time.AfterFunc(takes-150*time.Millisecond, func() { _ = atDoctor.Accept(o.t.Context(), "") })
@@ -160,7 +157,7 @@ func (o *office) expectDoctorTakesOver() {
 
 func TestAReturnSaysThatItIsOne(t *testing.T) {
 	runOffice(t, "in events", nil, func(o *office) {
-		o.must(o.atDesk.Transfer(o.t.Context(), "doctor", client.CallOptions{Returns: true}))
+		o.must(o.atDesk.Transfer(o.t.Context(), "doctor", client.CallOptions{}))
 		o.ringing(o.doctor).HangUp("")
 		o.expectReturn(invitation.Return{From: "doctor", Reason: invitation.ReturnDeclined})
 		o.backEnd.mu.Lock()
@@ -190,7 +187,7 @@ func TestAReturnWaitsForMayInvite(t *testing.T) {
 				return false, errors.New("down")
 			})
 			runOffice(t, fmt.Sprint(outage, ", hangs ", hangs), failsWhileDown, func(o *office) {
-				o.must(o.atDesk.Transfer(o.t.Context(), "doctor", client.CallOptions{Returns: true}))
+				o.must(o.atDesk.Transfer(o.t.Context(), "doctor", client.CallOptions{}))
 				down.Store(true)
 				o.ringing(o.doctor).HangUp("")
 				o.wait(outage)
@@ -220,7 +217,7 @@ func TestARetryRingsAfterMayInviteHasHung(t *testing.T) {
 
 func TestTheAPICannotAcceptARingIntoACall(t *testing.T) {
 	runOffice(t, "the ring goes on", nil, func(o *office) {
-		o.must(o.atDesk.Transfer(o.t.Context(), "doctor", client.CallOptions{Returns: true}))
+		o.must(o.atDesk.Transfer(o.t.Context(), "doctor", client.CallOptions{}))
 		o.wait(time.Second)
 		request := &apipb.AcceptInvitationRequest{
 			InvitationId: o.backEnd.last(o.t, invitation.EventSent).Data.Invitation, Missed: true,

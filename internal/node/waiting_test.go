@@ -35,30 +35,28 @@ func (k *ticketKeeper) Receive(down invitation.Down) {
 }
 
 func TestAWaitingTicketAndAnAddReviveNoCall(t *testing.T) {
-	for name, returns := range map[string]bool{"a transfer": false, "a returning transfer": true} {
-		runOffice(t, name, nil, func(o *office) {
-			ctx, keeper := o.t.Context(), &ticketKeeper{node: o.Nodes()[1]}
-			eve := &extension{Client: testnode.Dial(o.t, keeper, client.Options{User: "eve", Device: "d", Groups: true})}
-			atEve, atDesk := o.connect(eve, o.desk)
-			o.must(atDesk.Transfer(ctx, "doctor", client.CallOptions{Returns: returns}))
-			o.ringing(o.doctor)
-			o.wait(5 * time.Second)
-			kept := keeper.view.Load()
-			atEve.HangUp("")
-			o.wait(15 * time.Second)
+	runOffice(t, "a transfer", nil, func(o *office) {
+		ctx, keeper := o.t.Context(), &ticketKeeper{node: o.Nodes()[1]}
+		eve := &extension{Client: testnode.Dial(o.t, keeper, client.Options{User: "eve", Device: "d", Groups: true})}
+		atEve, atDesk := o.connect(eve, o.desk)
+		o.must(atDesk.Transfer(ctx, "doctor", client.CallOptions{}))
+		o.ringing(o.doctor)
+		o.wait(5 * time.Second)
+		kept := keeper.view.Load()
+		atEve.HangUp("")
+		o.wait(15 * time.Second)
 
-			raw := loginRaw(o.t, o.Nodes()[2], invitation.Login{User: "eve", Device: "d", Groups: true})
-			o.wait(time.Second)
-			raw.say(invitation.Up{Talk: &invitation.Talk{Leg: &invitation.Leg{
-				ID: kept.ID, LegID: kept.LegID, Side: invitation.Caller, Peer: o.desk.User(), Answered: true,
-				Joinable: true, KeepsTicket: true, Ticket: kept.Ticket, Group: &invitation.LegGroup{ID: kept.Roster.ID},
-			}}})
-			_, err := raw.link.(client.AddLink).Add(ctx, &invitation.Add{To: kept.ID, User: "doctor", Key: "again"})
-			o.same("the cause", causeOf(err), invitation.NoSuchCall)
-			o.wait(time.Minute)
-			o.same("further rings", len(o.doctor.rings)+len(o.desk.rings), 0)
-		})
-	}
+		raw := loginRaw(o.t, o.Nodes()[2], invitation.Login{User: "eve", Device: "d", Groups: true})
+		o.wait(time.Second)
+		raw.say(invitation.Up{Talk: &invitation.Talk{Leg: &invitation.Leg{
+			ID: kept.ID, LegID: kept.LegID, Side: invitation.Caller, Peer: o.desk.User(), Answered: true,
+			Joinable: true, KeepsTicket: true, Ticket: kept.Ticket, Group: &invitation.LegGroup{ID: kept.Roster.ID},
+		}}})
+		_, err := raw.link.(client.AddLink).Add(ctx, &invitation.Add{To: kept.ID, User: "doctor", Key: "again"})
+		o.same("the cause", causeOf(err), invitation.NoSuchCall)
+		o.wait(time.Minute)
+		o.same("further rings", len(o.doctor.rings)+len(o.desk.rings), 0)
+	})
 }
 
 func TestAUserWithLowLimitsRestartsInACall(t *testing.T) {

@@ -6949,7 +6949,7 @@ type Add struct {
 	Consulted bool `protobuf:"varint,8,opt,name=consulted,proto3" json:"consulted,omitempty"`
 	// Cancels this user's ring of that user. It is not an error if there is none.
 	Cancel bool `protobuf:"varint,9,opt,name=cancel,proto3" json:"cancel,omitempty"`
-	// With transfer: if nobody takes the call, this device's user rings again. Older nodes ignore it.
+	// The node ignores it, because every transfer returns to this device's user if nobody takes the call.
 	Returns bool `protobuf:"varint,10,opt,name=returns,proto3" json:"returns,omitempty"`
 	// With the key of a transfer: the user stops ringing, and the call returns to this device's user at once. Older nodes
 	// ignore it, and answer with the state of the ring.

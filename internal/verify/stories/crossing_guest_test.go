@@ -58,7 +58,7 @@ func TestAGuestWhoLearnsTheEndEarlyHasJoinedBeforeLeaving(t *testing.T) {
 		14s cat transfers dan
 		15s a dies
 		23s dan answers cat
-		31s dan transfers-returning cat
+		31s dan transfers cat
 		33s ben hangs-up
 		33s cat answers dan
 	`)

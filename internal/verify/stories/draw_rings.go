@@ -102,8 +102,8 @@ func (a *ringAuthor) ringGuest() {
 	if a.chance(8) {
 		a.failHook()
 	}
-	verb := pick(a.author, "adds", "by the back end", "transfers", "transfers-returning", "transfers-returning")
-	a.returns = verb == "transfers-returning"
+	verb := pick(a.author, "adds", "by the back end", "transfers", "transfers", "transfers")
+	a.returns = verb == "transfers"
 	switch verb {
 	case "by the back end":
 		a.step(backEndActor, "adds", a.host, a.guest)

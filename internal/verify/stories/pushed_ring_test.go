@@ -15,7 +15,7 @@ const catSleeps = annTalksToBen + "2s cat crashes \n"
 
 func TestAPushedRingOutlastsAllNodes(t *testing.T) {
 	t.Parallel()
-	rings := []string{"ann transfers cat", "ann transfers-returning cat", "ann adds cat", "backend adds ann cat"}
+	rings := []string{"ann transfers cat", "ann transfers cat", "ann adds cat", "backend adds ann cat"}
 	for _, nodes := range sweep([]string{"nodes=1", "nodes=3"}, "nodes=1") {
 		for _, ring := range rings {
 			for _, fault := range []string{"12s cluster restarts", "12s cluster dies \n 14s cluster recovers"} {

@@ -48,7 +48,7 @@ func TestATransferReturnsToTheNewLeg(t *testing.T) {
 	for _, at := range []string{"8s", "12s"} {
 		t.Run("a move at "+at, func(t *testing.T) {
 			script(t, annTalksToBen+at+` ben moves
-				 5s ann transfers-returning cat
+				 5s ann transfers cat
 				10s cat declines ann
 				30s ann answers ben
 				40s ann hangs-up
@@ -61,7 +61,7 @@ func TestATransferReturnsToTheNewLeg(t *testing.T) {
 func TestTheOneWhoWaitsRestartsAfterAReload(t *testing.T) {
 	t.Parallel()
 	const restarted = annTalksToBen + `
-		 5s ann transfers-returning cat
+		 5s ann transfers cat
 		 8s ben reloads
 		 9s ben joins
 		13s ben crashes

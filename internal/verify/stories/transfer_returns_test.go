@@ -9,9 +9,9 @@ import (
 	"github.com/ringfleet/ringfleet/internal/verify/stories/judge"
 )
 
-// In these stories ann transfers ben to cat, and has asked to get the call back if cat does not take it.
+// In these stories ann transfers ben to cat, and gets the call back if cat does not take it.
 
-const annTransfersBen = "nodes=1" + annTalksToBen + "5s ann transfers-returning cat \n 170s ben hangs-up \n"
+const annTransfersBen = "nodes=1" + annTalksToBen + "5s ann transfers cat \n 170s ben hangs-up \n"
 
 func TestHeldRingReturns(t *testing.T) {
 	t.Parallel()
@@ -23,7 +23,7 @@ func TestHeldRingReturns(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			script(t, "nodes=1"+annTalksToBen+steps+`
-				 5s ann transfers-returning cat
+				 5s ann transfers cat
 				85s ann answers ben
 				99s ann hangs-up
 			`).wantTogether("ann", "ben", 87)
@@ -36,7 +36,7 @@ func TestAReturnOutlastsANodeThatHasNotDeliveredIt(t *testing.T) {
 	for _, fault := range []string{"12s a dies \n 13s a recovers", "12s a restarts"} {
 		t.Run(fault, func(t *testing.T) {
 			script(t, "nodes=1"+annTalksToBen+fault+`
-				 5s ann transfers-returning cat
+				 5s ann transfers cat
 				 8s ann disconnects
 				10s cat declines ann
 				20s ann reconnects
@@ -50,7 +50,7 @@ func TestAReturnOutlastsANodeThatHasNotDeliveredIt(t *testing.T) {
 func TestHeldRingReturnsFromAMemberWhoCameLater(t *testing.T) {
 	t.Parallel()
 	script(t, annTalksToBen+`
-		 5s ann transfers-returning cat
+		 5s ann transfers cat
 		 7s backend adds ben dan
 		 9s dan answers ben
 		11s ben hangs-up
@@ -177,7 +177,7 @@ func TestAnAcceptOvertakesATakeBack(t *testing.T) {
 	script(t, `nodes=3 latency=1ms devices=multi
 		 0s ann dials ben
 		 4s ben answers ann
-		 9s ben transfers-returning dan
+		 9s ben transfers dan
 		11s network lags 10ms
 		11s ben takes-back
 		11s dan answers ben
@@ -203,7 +203,7 @@ func TestATransferReturnsToADeskThatHasCrashedDuringIt(t *testing.T) {
 	t.Parallel()
 	script(t, "nodes=1"+annTalksToBen+`
 		   9s may-invite goes-down
-		  10s ann transfers-returning cat
+		  10s ann transfers cat
 		13.5s may-invite comes-up
 		  14s ann crashes
 		  30s ann starts
@@ -217,7 +217,7 @@ func TestATransferReturnsToADeskThatHasCrashedDuringIt(t *testing.T) {
 func TestAReturnThatWaitsForMayInviteBeginsWithTheMembersOfItsRequest(t *testing.T) {
 	t.Parallel()
 	p := script(t, "nodes=1"+annTalksToBen+`
-		10s ann transfers-returning cat
+		10s ann transfers cat
 		11s may-invite hangs
 		14s ben disconnects
 		17s cat declines ann

@@ -22,11 +22,7 @@ func (a *app) callWithout(user string) *call {
 	return a.activeCall()
 }
 
-func (a *app) transfer(s Step) { a.transferWith(s, client.CallOptions{}) }
-
-func (a *app) transferReturning(s Step) { a.transferWith(s, client.CallOptions{Returns: true}) }
-
-// noteReturn records the return of the desk's latest returning transfer, unless that transfer has rung the desk before.
+// noteReturn records the return of the desk's latest transfer, unless that transfer has rung the desk before.
 // The judge takes a return for an add by the back end.
 func (w *world) noteReturn(id, waiting, desk string) {
 	var transfer *judge.Ring
@@ -34,7 +30,7 @@ func (w *world) noteReturn(id, waiting, desk string) {
 		switch {
 		case r.ReturnOf != nil && r.asked == id:
 			return
-		case r.MayReturn() && r.Caller == desk && r.Over == judge.Never:
+		case r.Transfer && r.Caller == desk && r.Over == judge.Never:
 			transfer = r.Ring
 		case r.ReturnOf == transfer && r.Rang != judge.Never:
 			transfer = nil
@@ -55,7 +51,7 @@ func (w *world) noteReturn(id, waiting, desk string) {
 	}
 }
 
-func (a *app) transferWith(s Step, options client.CallOptions) {
+func (a *app) transfer(s Step) {
 	c := a.callWithout(s.Args[0])
 	if reaches, _ := a.reach(); !reaches || c == nil {
 		return
@@ -64,14 +60,14 @@ func (a *app) transferWith(s Step, options client.CallOptions) {
 	r := w.newRing(a.person.user, s.Args[0])
 	r.from, r.adds = c, true
 	r.Transfer = true
-	r.Returns = options.Returns
 	for _, asking := range w.rings { // a transfer cancels its user's own call to the guest
 		if !asking.adds && asking.Caller == r.Caller && asking.Callee == r.Callee && asking.Over == judge.Never {
 			asking.Canceled = min(asking.Canceled, w.now())
 		}
 	}
 	w.background.Go(func() {
-		switch err := c.Transfer(w.ctx, invitation.User(r.Callee), options); resultOf(client.Answer{}, err) {
+		err := c.Transfer(w.ctx, invitation.User(r.Callee), client.CallOptions{})
+		switch resultOf(client.Answer{}, err) {
 		case string(invitation.MemberBusy):
 			w.endRing(r, invitation.CalleeBusy.String())
 		case invitation.NoOutcome.String():

@@ -48,9 +48,7 @@ var userVerbs = map[string]verb{
 	"starts":    {"", withPerson((*person).start)},
 	"wakes":     {"", withPerson((*person).wake)},
 
-	"transfers-returning": {"user", withApp((*app).transferReturning)},
-	"takes-back":          {"", withApp((*app).takeBack)},
-
+	"takes-back":   {"", withApp((*app).takeBack)},
 	"keeps-ticket": {"", withApp((*app).keepTicket)},
 	"replays":      {"user", withApp((*app).replayAdd)},
 	"resends":      {"user", withApp((*app).replaySend)},

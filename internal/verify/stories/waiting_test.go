@@ -13,7 +13,7 @@ func TestADeclinedTransferEndsTheCallAtOnce(t *testing.T) {
 	script(t, `nodes=1 latency=1ms
 		 0s dan dials ben
 		 1s ben answers dan
-		 6s ben transfers-returning cat
+		 6s ben transfers cat
 		11s cat declines ben
 		18s ben answers dan
 		28s ben transfers cat
@@ -71,7 +71,7 @@ func TestAWaitWithAReloadHasAnExactRecord(t *testing.T) {
 func TestTheOneWhoWaitsGetsTheTalkTimeAfterARestart(t *testing.T) {
 	t.Parallel()
 	script(t, "nodes=1"+annTalksToBen+`
-		  8s ann transfers-returning cat
+		  8s ann transfers cat
 		 83s a restarts
 		100s ben hangs-up
 	`).wantEnds("ben", "HUNG_UP by self after 7 s")

@@ -209,7 +209,7 @@ func (s *scene) transferReturns(ctx context.Context) error {
 		return err
 	}
 	pass(time.Second)
-	if err := desk.Transfer(ctx, doctor, client.CallOptions{Returns: true}); err != nil {
+	if err := desk.Transfer(ctx, doctor, client.CallOptions{}); err != nil {
 		return err
 	}
 	ring, err := receive(ctx, rings)

@@ -171,7 +171,6 @@ type Ring struct {
 	// Result is what the caller was told: "accepted", a reason such as CALLEE_BUSY, or a cause such as ALREADY_MEMBER.
 	Result string
 
-	Returns   bool  // it is a transfer that must return if nobody takes it
 	TakenBack Time  // when the caller has asked to get the transfer back at once; 0: never
 	ReturnOf  *Ring // the transfer that returns with this ring; nil: it is no return
 	Replayed  bool  // a modified app has sent it with an old ticket

@@ -11,12 +11,9 @@ import (
 // askAgain is how long a node may need to ask may-invite or the store again after an outage.
 const askAgain = 6 * time.Second
 
-// MayReturn reports whether the caller has asked to get a transfer back, in advance or while it rang.
-func (r *Ring) MayReturn() bool { return r.Returns || r.TakenBack != 0 }
-
 // returnDelays returns the times after a transfer in which its return may wait for may-invite or the store.
 func (c *Chronicle) returnDelays(r *Ring) (delays spans) {
-	if !r.Returns || !r.HandedOver {
+	if !r.HandedOver {
 		return nil
 	}
 	outages := slices.Clone(c.HookOutages)
@@ -57,7 +54,7 @@ func (c *Chronicle) returnedAt(r *Ring) Time {
 }
 
 func (t *trial) checkReturn(r *Ring) {
-	if !r.Returns || !r.HandedOver {
+	if !r.HandedOver {
 		return
 	}
 	s, returned := aboutRing(Return, r), t.returnedAt(r)
