@@ -38,7 +38,7 @@ type Config struct {
 	// MayInvite decides whether caller may invite callee. It is called for each invitation and presence query, by several
 	// goroutines at once, and may block until ctx is done. To reject the request, return false, or an
 	// [*invitation.Refusal] with a reason for the caller. For any other error the caller receives UNAVAILABLE. By default
-	// every user may invite every other user.
+	// every user may invite every other user. Before two users meet in a group call, it is called for them in both orders.
 	MayInvite func(ctx context.Context, caller, callee invitation.User) (bool, error)
 	// Decide replaces MayInvite. It also learns what the question is about, and who would meet in a group call. It can
 	// give a call a time limit, and bound the number of calls of a brand.

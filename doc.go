@@ -26,9 +26,9 @@
 //
 // # Rules
 //
-// Config.Decide says who may ring whom. [invitation.Question.Pairs] has the users for a block list, and
-// [invitation.Decision] can limit the time of a call and the number of calls of a brand. Config.Limits has a user's own
-// rates.
+// Config.MayInvite says who may ring whom, and who may meet in a group call. With Config.Decide, an
+// [invitation.Decision] can also limit the time of a call and the number of calls of a brand. Config.Limits has a user's
+// own rates.
 //
 // # Media and push
 //

@@ -107,10 +107,8 @@ func ExampleConfig_decide() {
 	node, err := ringfleet.Start(ringfleet.Config{
 		Authenticator: auth.HostOnly{}, Store: db, HistoryRetention: 24 * time.Hour,
 		Decide: func(_ context.Context, q invitation.Question) (invitation.Decision, error) {
-			for user, other := range q.Pairs() {
-				if user == "bob" && other == "mallory" {
-					return invitation.Decision{Final: true}, &invitation.Refusal{Cause: "BLOCKED"}
-				}
+			if q.Caller == "mallory" && q.Callee == "bob" {
+				return invitation.Decision{}, &invitation.Refusal{Cause: "BLOCKED"}
 			}
 			return invitation.Decision{Allow: true, Places: invitation.Places{Key: "acme", Max: 1}}, nil
 		},

@@ -51,23 +51,21 @@ func TestAQuestionSaysWhatItIsAbout(t *testing.T) {
 	})
 }
 
-func TestAFinalRefusalStopsTexts(t *testing.T) {
-	for _, final := range []bool{false, true} {
-		for _, why := range []error{nil, &invitation.Refusal{Cause: "BLOCKED"}} {
-			config := ringfleet.Config{PeerMessages: true}
-			config.Decide = func(_ context.Context, q invitation.Question) (invitation.Decision, error) {
-				if q.Caller == "pest" {
-					return invitation.Decision{Final: final}, why
-				}
-				return invitation.Decision{Allow: q.Reply}, nil
+func TestARefusalStopsTexts(t *testing.T) {
+	for _, why := range []error{nil, &invitation.Refusal{Cause: "BLOCKED"}} {
+		config := ringfleet.Config{PeerMessages: true}
+		config.MayInvite = func(_ context.Context, caller, _ invitation.User) (bool, error) {
+			if caller == "pest" {
+				return false, why
 			}
-			embedded(t, config, func(t *testing.T, node *ringfleet.Node) {
-				_, err := testnode.Dial(t, node, client.Options{User: "pest"}).SendMessage(t.Context(), "ann", "hi")
-				if errors.Is(err, invitation.Forbidden) != final {
-					t.Errorf("with final %v and the refusal %v, the text has got %v", final, why, err)
-				}
-			})
+			return true, nil
 		}
+		embedded(t, config, func(t *testing.T, node *ringfleet.Node) {
+			_, err := testnode.Dial(t, node, client.Options{User: "pest"}).SendMessage(t.Context(), "ann", "hi")
+			if !errors.Is(err, invitation.Forbidden) {
+				t.Errorf("with the refusal %v, the text has got %v", why, err)
+			}
+		})
 	}
 }
 

@@ -87,8 +87,8 @@ type Config struct {
 	// AllowUndecided allows a Send for which MayInvite has failed. It does not apply to presence queries, nor to a
 	// question that has used up its time in the queue of package permission while the back end works.
 	AllowUndecided bool
-	// PeerMessages lets a device send texts to a user without a call, if MayInvite allows one of the two users to invite
-	// the other. The default is that only the two sides of a call can send each other texts.
+	// PeerMessages lets a device send texts to a user without a call, if MayInvite allows the sender to invite that
+	// user. The default is that only the two sides of a call can send each other texts.
 	PeerMessages bool
 	// Presence, if set, returns which of the users are online. A user that is missing in the result is
 	// [invitation.PresenceUnknown]. It must return soon after ctx is done, which happens after at most a second. Without

@@ -30,6 +30,7 @@ type sendTrier interface {
 func (g *Gateway) maySend(
 	caller invitation.User, device invitation.Device, session string, up *invitation.Up,
 ) invitation.Answer {
+	opens := up.Call.Adds != nil && up.Call.Adds.Open // prepareAdd replaces Adds
 	if a := g.prepareAdd(caller, device, up); a.Error != invitation.OK || !g.Restricted() {
 		return a
 	}
@@ -39,7 +40,7 @@ func (g *Gateway) maySend(
 		}
 	}
 	q := questionAbout(caller, device, up.Call)
-	q.Session = session
+	q.Session, q.Purpose = session, purposeOf(up.Call, opens)
 	if adds := up.Call.Adds; adds != nil && device == invitation.Agent {
 		q.Session = adds.Session
 	}
@@ -68,10 +69,23 @@ func questionAbout(caller invitation.User, device invitation.Device, send *invit
 	return q
 }
 
+// purposeOf returns what a prepared send asks for. opens is set for the first invitations of an open call.
+func purposeOf(send *invitation.Call, opens bool) invitation.Purpose {
+	switch how := send.Adds.Adder(); {
+	case send.Adds == nil, opens:
+		return invitation.PurposeCall
+	case how.Returned.From != "":
+		return invitation.PurposeReturn
+	case how.Transfer:
+		return invitation.PurposeTransfer
+	}
+	return invitation.PurposeAdd
+}
+
 // mayCall is like mayInvite, but returns valid limits in whole seconds. An invalid limit refuses the call even with
 // Config.AllowUndecided, because the call would otherwise have no limit.
 func (g *Gateway) mayCall(q invitation.Question) (invitation.Answer, invitation.Decision) {
-	q.Purpose = invitation.PurposeCall
+	q.Purpose = cmp.Or(q.Purpose, invitation.PurposeCall)
 	a, d := g.mayInvite(q)
 	if d.MaxTalk >= 0 && d.MaxStay >= 0 {
 		d.MaxTalk, d.MaxStay = wholeSeconds(d.MaxTalk), wholeSeconds(d.MaxStay)
@@ -110,7 +124,7 @@ func (g *Gateway) mayInvite(q invitation.Question) (invitation.Answer, invitatio
 		return a, invitation.Decision{}
 	case !d.Allow:
 		g.stats.forbidden.Add(1)
-		return invitation.Answer{Error: invitation.Forbidden, Refusal: why}, invitation.Decision{Final: d.Final}
+		return invitation.Answer{Error: invitation.Forbidden, Refusal: why}, invitation.Decision{}
 	}
 	return invitation.Answer{}, d
 }
@@ -125,7 +139,7 @@ func (g *Gateway) askHook(
 		d.Allow, err = g.config.MayInvite(ctx, q.Caller, q.Callee)
 	}
 	if refusal, ok := errors.AsType[*invitation.Refusal](err); ok {
-		return invitation.Decision{Final: d.Final, MaxAge: d.MaxAge}, truncated(refusal), nil
+		return invitation.Decision{MaxAge: d.MaxAge}, truncated(refusal), nil
 	}
 	return d, nil, err
 }

@@ -79,7 +79,7 @@ func (g *Gateway) talk(c talker, user invitation.User, t *invitation.Talk, hooks
 	}
 	go g.contain("panic while handling a frame", func() {
 		defer hooks.Add(-1)
-		why := g.mayMessage(user, t.Peer.Peer)
+		why, _ := g.mayInvite(invitation.Question{Caller: user, Callee: t.Peer.Peer, Purpose: invitation.PurposeMessage})
 		if why.Error != invitation.OK {
 			c.rejectMessage(t, why)
 			return
@@ -103,22 +103,6 @@ func (g *Gateway) checkMessage(user invitation.User, t *invitation.Talk) invitat
 		}}
 	}
 	return invitation.Answer{}
-}
-
-// mayMessage asks MayInvite whether one of two users may invite the other. Either direction suffices, because a callee
-// must be able to reply to a caller whom the callee may not call. Only a final refusal stops that.
-func (g *Gateway) mayMessage(from, to invitation.User) invitation.Answer {
-	q := invitation.Question{Caller: from, Callee: to, Purpose: invitation.PurposeMessage}
-	a, d := g.mayInvite(q)
-	if a.Error != invitation.Forbidden || d.Final {
-		return a
-	}
-	q.Caller, q.Callee = to, from
-	q.Reply = true
-	if back, _ := g.mayInvite(q); back.Error != invitation.Forbidden {
-		return back
-	}
-	return a
 }
 
 // CheckCall asks MayInvite on another goroutine whether caller may invite callee, and calls done with the result. It

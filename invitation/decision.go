@@ -13,12 +13,22 @@ type Purpose string
 
 // The purposes.
 const (
-	PurposeCall     Purpose = "call"     // Callee would ring, or be in a call with Caller
+	PurposeCall     Purpose = "call"     // Caller calls Callee, alone, in a team or in an open call
+	PurposeAdd      Purpose = "add"      // Caller adds Callee to a call
+	PurposeTransfer Purpose = "transfer" // Caller hands a call over to Callee
+	PurposeReturn   Purpose = "return"   // nobody has taken Callee's transfer of Caller, so Callee rings again
+	// PurposeMeet asks only whether the two users may be in one call. Neither has invited the other. The node asks it in
+	// both orders, so a rule that has a direction, such as "patients may not ring doctors", should allow it.
+	PurposeMeet     Purpose = "meet"
 	PurposePresence Purpose = "presence" // Caller would see whether Callee is online
-	PurposeMessage  Purpose = "message"  // the two would exchange a text without a call; see [Decision.Final]
+	PurposeMessage  Purpose = "message"  // Caller writes a text to Callee, without a call
 )
 
 // Question asks a deployment whether one user may invite another.
+//
+// Before a user enters a group call, the node asks one main question, which has Call. At the same time it asks a
+// question with [PurposeMeet] and without Call about each other pair of [Question.Pairs]. Any refusal keeps the user out.
+// Limits and places come only from the main question.
 type Question struct {
 	Caller, Callee User
 	// InProgress is set if a device says that the call was already answered, but has no valid ticket that proves it. Skip
@@ -32,11 +42,9 @@ type Question struct {
 	Entering bool
 
 	Purpose Purpose
-	// Reply is set with PurposeMessage if Callee writes the text, and the question has the two users swapped. The node asks
-	// it after a refusal that is not final, so that a user can reply to somebody who may write to that user.
-	Reply bool
 
-	// The other fields are set only with PurposeCall.
+	// The other fields are not set with PurposePresence and PurposeMessage. A question about a pair has only ChannelID,
+	// Video and ByAPI.
 
 	// ID is the id of the invitation. The same invitation can cause several questions.
 	ID ID
@@ -51,15 +59,15 @@ type Question struct {
 	Video     bool
 	// Group is the same for all invitations of one call of Caller to several users. Otherwise it is "".
 	Group string
-	// Returned is set if Callee has transferred Caller, nobody has taken the call, and Callee has asked to get it back.
+	// Returned is set if Callee has transferred Caller, and nobody has taken the call, as with PurposeReturn.
 	Returned bool
 	// ByAPI is set if the back end has placed the call.
 	ByAPI bool
 }
 
 // Pairs returns the users who would meet if the question is allowed: Callee with Caller, and with each other member of
-// Call. It has each pair in both orders, so a block list needs one lookup for each. With Entering it has Caller only if
-// Caller is still a member.
+// Call. It has each pair in both orders. With Entering it has Caller only if Caller is still a member. A block list
+// does not need this method, because the node asks about each pair of a group call.
 func (q Question) Pairs() iter.Seq2[User, User] {
 	return func(yield func(User, User) bool) {
 		meet := func(other User) bool { return yield(q.Callee, other) && yield(other, q.Callee) }
@@ -96,11 +104,8 @@ type Decision struct {
 	MaxTalk time.Duration
 	// MaxStay is like MaxTalk, but ends the call only for Callee. It applies only if the question has a Call.
 	MaxStay time.Duration
-	// Final marks a refusal that also stops Caller's texts to Callee. Use it for a block list. After any other refusal
-	// the node asks again; see [Question.Reply]. Final applies also if the hook returns a [*Refusal].
-	Final bool
-	// Places, if set, refuses the call with the cause [PlacesTaken] unless the key has a place left. It applies only to
-	// PurposeCall.
+	// Places, if set, refuses the call with the cause [PlacesTaken] unless the key has a place left. It does not apply to
+	// PurposePresence and PurposeMessage.
 	Places Places
 	// MaxAge is how long the node may reuse the answer to a question with PurposePresence; 0: not at all. It applies also
 	// if the hook returns a [*Refusal]. The node caches no other answers.

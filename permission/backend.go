@@ -1,16 +1,19 @@
 package permission
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"time"
 
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/sys/cache"
 	"github.com/ringfleet/ringfleet/internal/sys/fair"
+	"github.com/ringfleet/ringfleet/internal/telemetry/logsample"
 	"github.com/ringfleet/ringfleet/internal/web/hook"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -22,6 +25,7 @@ type Config struct {
 
 	Remember int          // cached answers; default 100,000
 	Client   *http.Client // makes the requests; the default keeps connections open and follows no redirects
+	Logger   *slog.Logger // gets the unknown fields of answers; the default is [slog.Default]
 }
 
 const (
@@ -38,6 +42,7 @@ type Backend struct {
 	// slots has a slot for each connection, so that slow questions about one caller or one callee cannot occupy them all.
 	slots   *fair.Pool
 	silence silence
+	log     *logsample.Logger
 }
 
 // New returns a Backend. The error says which settings are invalid.
@@ -58,7 +63,7 @@ func New(config Config) (*Backend, error) {
 	if config.Client == nil {
 		config.Client = hook.Client(maxParallel, maxParallel, maxAnswer)
 	}
-	b := &Backend{config: config, slots: fair.New(maxParallel)}
+	b := &Backend{config: config, slots: fair.New(maxParallel), log: logsample.New(cmp.Or(config.Logger, slog.Default()))}
 	b.answers.Limit = config.Remember
 	return b, nil
 }
@@ -74,7 +79,6 @@ type question struct {
 	Pairs *[][2]invitation.User `json:"pairs,omitempty"`
 
 	Purpose    invitation.Purpose `json:"purpose,omitempty"`
-	Reply      bool               `json:"reply,omitempty"`
 	Invitation string             `json:"invitation,omitempty"`
 	Device     invitation.Device  `json:"caller_device,omitempty"`
 	Session    string             `json:"caller_session,omitempty"`
@@ -96,7 +100,7 @@ func questionOf(about invitation.Question) question {
 	q := question{
 		Caller: about.Caller, Callee: about.Callee, InProgress: about.InProgress, Entering: about.Entering,
 		Purpose: about.Purpose, Device: about.Device, ChannelID: about.ChannelID, Video: about.Video, ByAPI: about.ByAPI,
-		Reply: about.Reply, Returned: about.Returned, Group: about.Group, Session: about.Session,
+		Returned: about.Returned, Group: about.Group, Session: about.Session,
 	}
 	if about.Purpose != "" { // the questions of MayInvite have only the two users
 		q.Pairs = new([][2]invitation.User{})
@@ -117,7 +121,7 @@ func questionOf(about invitation.Question) question {
 }
 
 // MayInvite is [Backend.Decide] for gateway.Config.MayInvite. It cannot pass a time limit or places on, so it refuses a
-// call that has them. Its questions have only the two users, and its refusals are never final.
+// call that has them. Its questions have only the two users.
 func (b *Backend) MayInvite(ctx context.Context, caller, callee invitation.User) (bool, error) {
 	d, err := b.Decide(ctx, invitation.Question{Caller: caller, Callee: callee})
 	if d.MaxTalk != 0 {
@@ -131,7 +135,8 @@ func (b *Backend) MayInvite(ctx context.Context, caller, callee invitation.User)
 
 // Decide implements gateway.Config.Decide. If the back end refuses with a cause or a message, the error is an
 // [*invitation.Refusal], which the caller receives. Any other error means that the back end has not answered before ctx
-// was done, or that the answer is malformed. A malformed time limit is returned as a negative one.
+// was done, or that the answer is malformed. A malformed time limit is returned as a negative one. An answer
+// with an unknown field is a refusal, because that field may be a misspelled limit.
 func (b *Backend) Decide(ctx context.Context, about invitation.Question) (invitation.Decision, error) {
 	q := questionOf(about)
 	key := q
@@ -162,6 +167,10 @@ func (b *Backend) ask(ctx context.Context, q question) (answer, time.Duration, e
 	}
 	defer response.Body.Close()
 	a, err := read(response)
+	if a.unknown != "" {
+		b.log.Log(slog.LevelWarn, "unknown_field", "unknown field in an answer of may-invite: it allows no call",
+			slog.String("field", a.unknown), slog.String("want", knownFields))
+	}
 	return a, maxAge(response.Header), err
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -76,7 +77,6 @@ func TestLimitOfAStay(t *testing.T) {
 	const invalid = -1
 	for field, want := range map[string]time.Duration{
 		`"max_stay_ms": 90000`: 90 * time.Second, `"max_stay_ms": null`: 0, `"max_stay_ms": 0`: invalid,
-		`"max_stay_seconds": 90`: invalid, `"maxStaySeconds": 90`: invalid, `"maxStays": 3`: 0,
 	} {
 		b, _ := backend(t, func(w http.ResponseWriter, r *http.Request) {
 			body, _ := io.ReadAll(r.Body)
@@ -92,9 +92,9 @@ func TestLimitOfAStay(t *testing.T) {
 func TestTimeLimits(t *testing.T) {
 	const invalid = -1
 	for field, want := range map[string]time.Duration{
-		`"max_talk_ms": 90000`: 90 * time.Second, `"maxTalkMs": 0.2`: time.Millisecond, `"max_talk_ms": null`: 0,
+		`"max_talk_ms": 90000`: 90 * time.Second, `"max_talk_ms": 0.2`: time.Millisecond, `"max_talk_ms": null`: 0,
 		`"max_talk_ms": 1e30`: invitation.MaxTimeLimit, `"max_talk_ms": 0`: invalid, `"max_talk_ms": -5`: invalid,
-		`"max_talk_ms": "90s"`: invalid, `"max_talk_seconds": 90`: invalid,
+		`"max_talk_ms": "90s"`: invalid,
 	} {
 		b, asked := backend(t, func(w http.ResponseWriter, r *http.Request) {
 			body, _ := io.ReadAll(r.Body)
@@ -117,6 +117,23 @@ func TestTimeLimits(t *testing.T) {
 	}
 }
 
+func TestAMisspelledFieldAllowsNoCall(t *testing.T) {
+	for _, name := range []string{"max_talk", "maxTalkMs", "max_tlak_ms", "max_stay", "callPlaces", "places", "mesage"} {
+		for _, allow := range []bool{true, false} {
+			var log strings.Builder
+			b, _ := backend(t, func(w http.ResponseWriter, _ *http.Request) {
+				_, _ = fmt.Fprintf(w, `{"allow": %t, %q: 60000}`, allow, name)
+			}, permission.Config{Logger: slog.New(slog.NewTextHandler(&log, nil))})
+			d, err := b.Decide(t.Context(), invitation.Question{Caller: "alice", Callee: "bob"})
+			why, refused := errors.AsType[*invitation.Refusal](err)
+			named := refused && strings.Contains(why.Message, `"`+name+`"`)
+			if d.Allow || named != allow || !strings.Contains(log.String(), `\"`+name+`\"`) {
+				t.Errorf("%s, allow %t: got %+v and %v, and the log %q", name, allow, d, err, log.String())
+			}
+		}
+	}
+}
+
 // TestRealBackEnds: every 2xx status can allow a call, and a denial is honored in any form and with any status. The
 // setting gateway.Config.AllowUndecided overrules errors, but never a denial.
 func TestRealBackEnds(t *testing.T) {
@@ -126,7 +143,9 @@ func TestRealBackEnds(t *testing.T) {
 		body, want string
 	}{
 		{201, `{"allow": true}`, yes},
-		{202, `{"details": {"allow": false}, "allow": true}`, yes},
+		{202, `{"message": {"allow": false}, "allow": true}`, yes},
+		{200, `{"allow": true, "final": true}`, yes},
+		{200, `{"allow": false, "final": false}`, no},
 		{200, "\ufeff" + `{"Allow": true, "cause": null}`, yes},
 		{201, `{"allow": false}`, no},
 		{403, `{"allow": false}`, no},
@@ -304,7 +323,7 @@ func TestTheCacheRespectsAllFieldsButTheID(t *testing.T) {
 		body, _ := io.ReadAll(r.Body)
 		last.Store(string(body))
 		w.Header().Set("Cache-Control", "max-age=600")
-		_, _ = io.WriteString(w, `{"allow": false, "final": true, "cause": "BLOCKED"}`)
+		_, _ = io.WriteString(w, `{"allow": false, "cause": "BLOCKED"}`)
 	}, permission.Config{})
 	first := invitation.ID{1}
 	for field, q := range map[string]invitation.Question{
@@ -313,12 +332,11 @@ func TestTheCacheRespectsAllFieldsButTheID(t *testing.T) {
 		`"caller_device":"car"`:           {Device: "car"},
 		`"caller_session":"s1"`:           {Session: "s1"},
 		`"channel_id":"ride"`:             {ChannelID: "ride"},
-		`"reply":true`:                    {Reply: true},
 		`"video":true`:                    {Video: true},
 		`"by_api":true`:                   {ByAPI: true},
 	} {
 		for _, q.ID = range []invitation.ID{first, {2}} {
-			if d, err := b.Decide(t.Context(), q); !d.Final || d.Allow || err == nil {
+			if d, err := b.Decide(t.Context(), q); d.Allow || err == nil {
 				t.Errorf("%s: got %+v, %v", field, d, err)
 			}
 		}

@@ -8,7 +8,6 @@ import (
 	"io"
 	"math"
 	"net/http"
-	"regexp"
 	"strings"
 	"time"
 
@@ -19,22 +18,20 @@ import (
 // answer is the decision of the back end.
 type answer struct {
 	allow   bool
-	final   bool
 	cause   invitation.Cause
 	message string
 	maxTalk time.Duration
 	maxStay time.Duration
 	places  invitation.Places
+	unknown string // the quoted name of a field that no answer has, or ""
 }
 
 // verdict converts an answer to the results of Decide.
 func (a answer) verdict() (invitation.Decision, error) {
 	if !a.allow && (a.cause != "" || a.message != "") {
-		return invitation.Decision{Final: a.final}, &invitation.Refusal{Cause: a.cause, Message: a.message}
+		return invitation.Decision{}, &invitation.Refusal{Cause: a.cause, Message: a.message}
 	}
-	return invitation.Decision{
-		Allow: a.allow, MaxTalk: a.maxTalk, MaxStay: a.maxStay, Final: a.final, Places: a.places,
-	}, nil
+	return invitation.Decision{Allow: a.allow, MaxTalk: a.maxTalk, MaxStay: a.maxStay, Places: a.places}, nil
 }
 
 // read reads and parses a response. A response that allows the call must be well-formed and have a 2xx status. A
@@ -45,14 +42,14 @@ func read(response *http.Response) (answer, error) {
 	tooLong := len(text) > maxAnswer
 	text = bytes.TrimPrefix(text, []byte("\ufeff"))
 	b := scan(text)
-	refusal := answer{cause: invitation.Cause(b.cause), message: b.message, final: b.final}
+	refusal := answer{cause: invitation.Cause(b.cause), message: b.message, unknown: b.unknown}
 	switch status := response.StatusCode; {
 	case b.no:
 		return refusal, nil
 	case status == http.StatusForbidden:
 		// The status may come from a firewall, and the node does not log rejections. So the message tells the caller where
 		// this rejection came from. The body's message is not passed on, because it was not written for callers.
-		return answer{message: "the back end that decides who may call whom answered 403", final: b.final}, nil
+		return answer{message: "the back end that decides who may call whom answered 403"}, nil
 	case err != nil:
 		return answer{}, hook.Plain(err)
 	case status < 200 || status > 299:
@@ -60,19 +57,25 @@ func read(response *http.Response) (answer, error) {
 	case tooLong:
 		return answer{}, fmt.Errorf("the answer has more than %d bytes", maxAnswer)
 	case !b.yes || !json.Valid(text):
-		return answer{}, errors.New(`the answer: want {"allow": true} or {"allow": false}`)
+		return answer{unknown: b.unknown}, errors.New(`the answer: want {"allow": true} or {"allow": false}`)
+	case b.unknown != "":
+		message := "the answer of may-invite has the unknown field " + b.unknown + ": want only " + knownFields
+		return answer{message: message, unknown: b.unknown}, nil
 	}
 	return answer{allow: true, maxTalk: b.maxTalk, maxStay: b.maxStay, places: b.places}, nil
 }
 
 // body has what [scan] has found in a response.
 type body struct {
-	yes, no, final bool
+	yes, no        bool
+	unknown        string // as in answer
 	cause, message string
 	maxTalk        time.Duration
 	maxStay        time.Duration
 	places         invitation.Places
 }
+
+const knownFields = "allow, cause, message, max_talk_ms, max_stay_ms and call_places"
 
 // scan reads the fields of a JSON object up to the first error. It skips a cause or a message that is not a string.
 func scan(text []byte) (b body) {
@@ -90,42 +93,25 @@ func scan(text []byte) (b body) {
 		case "allow":
 			b.yes = value == true
 			b.no = b.no || isNo(value)
-		case "final":
-			b.final = !isNo(value)
+		case "final": // every refusal is final, so this field says nothing
 		case "cause":
 			b.cause, _ = value.(string)
 		case "message":
 			b.message, _ = value.(string)
-		case "max_talk_ms", "maxtalkms":
+		case "max_talk_ms":
 			b.maxTalk = limitOf(value)
-		case "max_stay_ms", "maxstayms":
+		case "max_stay_ms":
 			b.maxStay = limitOf(value)
-		case "call_places", "callplaces":
+		case "call_places":
 			b.places = placesOf(value)
-		case "places": // the name in Go, which an older back end may use for something else
-			if places := placesOf(value); places.Key != "" {
-				b.places = places
-			}
 		default:
-			if talkName.MatchString(name) {
-				b.maxTalk = invalidLimit
-			}
-			if stayName.MatchString(name) {
-				b.maxStay = invalidLimit
-			}
+			b.unknown = fmt.Sprintf("%.64q", name)
 		}
 	}
 	return b
 }
 
 const invalidLimit time.Duration = -1
-
-// These patterns match the names of fields that were probably meant to be max_talk_ms or max_stay_ms. The second needs
-// a unit, because back ends that were written before that field may use max_stay or maxStays for something else.
-var (
-	talkName = regexp.MustCompile(`(?i)^max[_-]?talk[_-]?(ms|s|secs?|seconds|time)?$`)
-	stayName = regexp.MustCompile(`(?i)^max[_-]?stay([_-]s|[_-]?(ms|secs?|seconds|time))$`)
-)
 
 // limitOf converts the value of a limit. 0 is invalid, because it could mean either no limit or no credit.
 func limitOf(value any) time.Duration {
@@ -147,7 +133,7 @@ func placesOf(value any) invitation.Places {
 	fields, _ := value.(map[string]any)
 	key, _ := fields["key"].(string)
 	limit, isNumber := fields["max"].(float64)
-	if key == "" || !isNumber || limit != math.Floor(limit) {
+	if len(fields) != 2 || key == "" || !isNumber || limit != math.Floor(limit) {
 		return invitation.Places{Max: -1}
 	}
 	return invitation.Places{Key: key, Max: int(min(max(limit, -1), math.MaxInt32))}

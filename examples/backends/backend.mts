@@ -39,10 +39,9 @@ const mayRing = (caller: string, callees: string[]) => callees.filter((callee) =
 app.post("/may-ring", express.raw({ type: () => true, limit: "1mb" }), async (request, response) => {
   const question = await verifyMayInvite(request.body, request.headers, webhookSecret);
   if (!question) return response.sendStatus(401);
-  const { caller, callee, callees, pairs = [[caller, callee]] } = question; // only a presence query has callees
+  const { caller, callee, callees } = question; // only a presence query has callees
   if (callees) return response.set("Cache-Control", "max-age=60").json({ allowed: mayRing(caller, callees) });
-  // After an add or a transfer, the callee also meets users other than the caller.
-  return response.json({ allow: pairs.every(([user, other]) => mayRing(user, [other]).length > 0) });
+  return response.json({ allow: mayRing(caller, [callee]).length > 0 });
 });
 
 app.post("/events", express.raw({ type: () => true, limit: "4mb" }), async (request, response) => {

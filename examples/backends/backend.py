@@ -70,9 +70,7 @@ def decide() -> tuple[dict[str, Any], dict[str, str]]:
     if "callees" in question:  # a presence query
         allowed = may_ring(question["caller"], question["callees"])
         return {"allowed": allowed}, {"Cache-Control": "max-age=60"}
-    # After an add or a transfer, the callee also meets users other than the caller.
-    pairs = question.get("pairs", [(question["caller"], question["callee"])])
-    return {"allow": all(may_ring(user, [other]) for user, other in pairs)}, {}
+    return {"allow": bool(may_ring(question["caller"], [question["callee"]]))}, {}
 
 
 @app.post("/events")

@@ -31,12 +31,11 @@ func (p *platform) nodeConfig(s settings, db *store.Store) ringfleet.Config {
 }
 
 func decide(_ context.Context, q invitation.Question) (invitation.Decision, error) {
-	for user, other := range q.Pairs() {
-		if hasBlocked(string(user), string(other)) {
-			return invitation.Decision{Final: true}, nil
-		}
+	caller, callee := string(q.Caller), string(q.Callee)
+	if hasBlocked(callee, caller) || hasBlocked(caller, callee) {
+		return invitation.Decision{}, nil
 	}
-	brand, calls := brandOf(string(q.Caller))
+	brand, calls := brandOf(caller)
 	return invitation.Decision{Allow: true, Places: invitation.Places{Key: brand, Max: calls}}, nil
 }
 

@@ -135,8 +135,12 @@ func (l *leg) askToEnter(s *Step, known *ticket.Group) {
 	if l.user() != known.Caller {
 		inviter = cmp.Or(inviter, known.Caller)
 	}
+	purpose := invitation.PurposeAdd
+	if inviter == "" {
+		inviter, purpose = members.Members[0].User, invitation.PurposeMeet
+	}
 	s.Effects = append(s.Effects, Effect{Check: &Check{
-		ID: l.id, Caller: cmp.Or(inviter, members.Members[0].User), Callee: l.user(), Call: members, Entering: true,
+		ID: l.id, Caller: inviter, Callee: l.user(), Purpose: purpose, Call: members, Entering: true,
 		ChannelID: known.ChannelID, Video: known.Video,
 	}})
 }

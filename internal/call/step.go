@@ -70,6 +70,7 @@ type Effect struct {
 type Check struct {
 	ID             invitation.ID
 	Caller, Callee invitation.User
+	Purpose        invitation.Purpose // "": a call
 	InProgress     bool               // the device says that the call was answered
 	Entering       bool               // Callee enters a group call without a new invitation
 	Call           *invitation.Roster // the members of a group call, without Callee; nil: the call has two users

@@ -143,6 +143,10 @@ func (l *leg) askInProgress(s *Step, user invitation.User) {
 	if user == u.roster.Caller { // as in the first invitation
 		c.Caller, c.Callee = c.Callee, c.Caller
 	}
+	firstInvitation := c.Caller == u.roster.Caller && (u.roster.Open() || c.Callee == u.roster.Callee)
+	if !firstInvitation {
+		c.Purpose = invitation.PurposeMeet
+	}
 	c.Call = &invitation.Roster{ID: l.group.ID, Open: u.roster.Open()}
 	for _, member := range append([]invitation.User{l.user()}, u.named...) {
 		if member != c.Callee {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/internal/node/askback"
+	"github.com/ringfleet/ringfleet/internal/node/meetings"
 	"github.com/ringfleet/ringfleet/internal/node/places"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
@@ -39,7 +40,8 @@ func (n *Node) decide(ctx context.Context, q invitation.Question) (invitation.De
 	if err == nil {
 		refused = !d.Allow
 	} else if refusal, ok := errors.AsType[*invitation.Refusal](err); ok {
-		refused = refusal.Cause != invitation.PlacesTaken // the hook itself has allowed such a call
+		// In these two cases the hook has not refused the main question.
+		refused = refusal.Cause != invitation.PlacesTaken && !errors.Is(err, meetings.ErrPairRefused)
 	}
 	return d, err
 }
@@ -48,6 +50,7 @@ func (n *Node) decide(ctx context.Context, q invitation.Question) (invitation.De
 func (n *Node) startAskBack() {
 	c := &n.config
 	if hook := hookOf(&c.Gateway); hook != nil {
+		hook = meetings.Enforce(meetings.Config{Hook: hook, AllowUndecided: c.Gateway.AllowUndecided, Logger: c.Logger})
 		n.places = n.newPlaces()
 		n.hooks = askback.New(askback.Config{
 			Self: c.Name, Boot: c.Boot, Hook: n.places.Enforce(hook), Nodes: n.remote, OriginOf: n.handlers.OriginOf,

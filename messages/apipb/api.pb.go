@@ -3115,13 +3115,16 @@ type PutRegistrationRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	User  string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
 	// The name with which the device logs in. A device that has acknowledged an invitation is not pushed.
-	Device        string `protobuf:"bytes,2,opt,name=device,proto3" json:"device,omitempty"`
-	App           string `protobuf:"bytes,3,opt,name=app,proto3" json:"app,omitempty"`
-	Token         string `protobuf:"bytes,4,opt,name=token,proto3" json:"token,omitempty"`
-	Fid           bool   `protobuf:"varint,5,opt,name=fid,proto3" json:"fid,omitempty"`
-	Sandbox       bool   `protobuf:"varint,6,opt,name=sandbox,proto3" json:"sandbox,omitempty"`
-	P256Dh        []byte `protobuf:"bytes,7,opt,name=p256dh,proto3" json:"p256dh,omitempty"`
-	Auth          []byte `protobuf:"bytes,8,opt,name=auth,proto3" json:"auth,omitempty"`
+	Device  string `protobuf:"bytes,2,opt,name=device,proto3" json:"device,omitempty"`
+	App     string `protobuf:"bytes,3,opt,name=app,proto3" json:"app,omitempty"`
+	Token   string `protobuf:"bytes,4,opt,name=token,proto3" json:"token,omitempty"`
+	Fid     bool   `protobuf:"varint,5,opt,name=fid,proto3" json:"fid,omitempty"`
+	Sandbox bool   `protobuf:"varint,6,opt,name=sandbox,proto3" json:"sandbox,omitempty"`
+	P256Dh  []byte `protobuf:"bytes,7,opt,name=p256dh,proto3" json:"p256dh,omitempty"`
+	Auth    []byte `protobuf:"bytes,8,opt,name=auth,proto3" json:"auth,omitempty"`
+	// The session in which the device is signed in, as in UserSession. EndSession for that session removes the
+	// registration. By default it is the session of the device's login, if the device is connected.
+	Session       string `protobuf:"bytes,9,opt,name=session,proto3" json:"session,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3210,6 +3213,13 @@ func (x *PutRegistrationRequest) GetAuth() []byte {
 		return x.Auth
 	}
 	return nil
+}
+
+func (x *PutRegistrationRequest) GetSession() string {
+	if x != nil {
+		return x.Session
+	}
+	return ""
 }
 
 // PutRegistrationResponse has the registration as it is stored.
@@ -4878,7 +4888,7 @@ func (x *EndSessionRequest) GetSession() *UserSession {
 type UserSession struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	User  string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
-	// The claim `sid` of the devices' tokens, or the Session of their identities. 1 to 256 bytes.
+	// The claim `sid` or `session_id` of the devices' tokens, or the Session of their identities. 1 to 256 bytes.
 	Id            string `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -6522,7 +6532,7 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x12registered_time_ms\x18\b \x01(\x04R\x10registeredTimeMs\x12\x14\n" +
 	"\x05error\x18\t \x01(\tR\x05error\x12+\n" +
 	"\x12skip_until_time_ms\x18\n" +
-	" \x01(\x04R\x0fskipUntilTimeMs\"\xc4\x01\n" +
+	" \x01(\x04R\x0fskipUntilTimeMs\"\xde\x01\n" +
 	"\x16PutRegistrationRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12\x10\n" +
@@ -6531,7 +6541,8 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x03fid\x18\x05 \x01(\bR\x03fid\x12\x18\n" +
 	"\asandbox\x18\x06 \x01(\bR\asandbox\x12\x16\n" +
 	"\x06p256dh\x18\a \x01(\fR\x06p256dh\x12\x12\n" +
-	"\x04auth\x18\b \x01(\fR\x04auth\"]\n" +
+	"\x04auth\x18\b \x01(\fR\x04auth\x12\x18\n" +
+	"\asession\x18\t \x01(\tR\asession\"]\n" +
 	"\x17PutRegistrationResponse\x12B\n" +
 	"\fregistration\x18\x01 \x01(\v2\x1e.ringfleet.api.v1.RegistrationR\fregistration\".\n" +
 	"\x18ListRegistrationsRequest\x12\x12\n" +

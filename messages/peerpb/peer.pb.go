@@ -1290,7 +1290,9 @@ type HookAnswer struct {
 	// The cause of a refusal.
 	Cause string `protobuf:"bytes,5,opt,name=cause,proto3" json:"cause,omitempty"`
 	// The text of a refusal or an error.
-	Message       string `protobuf:"bytes,6,opt,name=message,proto3" json:"message,omitempty"`
+	Message string `protobuf:"bytes,6,opt,name=message,proto3" json:"message,omitempty"`
+	// The refusal is about two users who would meet, and the hook has not refused the main question.
+	PairRefused   bool `protobuf:"varint,7,opt,name=pair_refused,json=pairRefused,proto3" json:"pair_refused,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1365,6 +1367,13 @@ func (x *HookAnswer) GetMessage() string {
 		return x.Message
 	}
 	return ""
+}
+
+func (x *HookAnswer) GetPairRefused() bool {
+	if x != nil {
+		return x.PairRefused
+	}
+	return false
 }
 
 // NodeResponse answers a NodeRequest.
@@ -8687,7 +8696,7 @@ func (x *StandingLogout) GetAgeUs() int64 {
 	return 0
 }
 
-// Registrant is a value of the table "registrants": the session in which a device has last registered for pushes.
+// Registrant is a value of the table "registrants", which only older nodes have.
 type Registrant struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The pseudonyms of the user and the device.
@@ -9616,7 +9625,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"channel_id\x18\x05 \x01(\tR\tchannelId\x12\x14\n" +
 	"\x05video\x18\x06 \x01(\bR\x05video\x12\x16\n" +
 	"\x06roster\x18\a \x01(\fR\x06roster\x12\x14\n" +
-	"\x05group\x18\b \x01(\tR\x05group\"\xaa\x01\n" +
+	"\x05group\x18\b \x01(\tR\x05group\"\xcd\x01\n" +
 	"\n" +
 	"HookAnswer\x12\x14\n" +
 	"\x05allow\x18\x01 \x01(\bR\x05allow\x12\x1e\n" +
@@ -9624,7 +9633,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\vmax_stay_ns\x18\x03 \x01(\x03R\tmaxStayNs\x12\x16\n" +
 	"\x06failed\x18\x04 \x01(\bR\x06failed\x12\x14\n" +
 	"\x05cause\x18\x05 \x01(\tR\x05cause\x12\x18\n" +
-	"\amessage\x18\x06 \x01(\tR\amessage\"x\n" +
+	"\amessage\x18\x06 \x01(\tR\amessage\x12!\n" +
+	"\fpair_refused\x18\a \x01(\bR\vpairRefused\"x\n" +
 	"\fNodeResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\rR\x04code\x12\x18\n" +

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/ringfleet/ringfleet/internal/node/meetings"
 	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/sys/fair"
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
@@ -19,7 +20,7 @@ import (
 )
 
 // Hook is the type of gateway.Config.Decide.
-type Hook = func(context.Context, invitation.Question) (invitation.Decision, error)
+type Hook = meetings.Hook
 
 // Config has the arguments of [New]. All fields are required.
 type Config struct {
@@ -75,7 +76,11 @@ func (h *Hooks) ask(ctx context.Context, q invitation.Question) (invitation.Deci
 	}
 	response, err := h.config.Nodes.DoAt(ctx, origin.Node, rpc.Decide, request)
 	if answer, ok := response.(*peerpb.HookAnswer); ok {
-		return peerwire.DecodeDecision(answer)
+		d, err := peerwire.DecodeDecision(answer)
+		if answer.GetPairRefused() {
+			err = errors.Join(meetings.ErrPairRefused, err)
+		}
+		return d, err
 	}
 	if err != nil {
 		return invitation.Decision{}, unaskedError{fmt.Errorf("no answer from the node of the request: %w", err)}
@@ -101,7 +106,9 @@ func (h *Hooks) answer(ctx context.Context, r *peerpb.HookQuestion) (*peerpb.Hoo
 	if errors.Is(err, fair.ErrCrowded) {
 		return nil, err
 	}
-	return peerwire.EncodeDecision(d, err), nil
+	answer := peerwire.EncodeDecision(d, err)
+	answer.PairRefused = errors.Is(err, meetings.ErrPairRefused)
+	return answer, nil
 }
 
 // withValues has the deadline of one context, and also the values of another.

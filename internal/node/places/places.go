@@ -60,7 +60,8 @@ func (p *Places) Used() bool { return p != nil && p.used.Load() }
 func (p *Places) Enforce(hook askback.Hook) askback.Hook {
 	return func(ctx context.Context, q invitation.Question) (invitation.Decision, error) {
 		d, err := hook(ctx, q)
-		needsPlace := d.Allow && d.Places != (invitation.Places{}) && q.Purpose == invitation.PurposeCall
+		aboutCall := q.Purpose != invitation.PurposePresence && q.Purpose != invitation.PurposeMessage
+		needsPlace := d.Allow && d.Places != (invitation.Places{}) && aboutCall
 		if err != nil || !needsPlace {
 			return d, err
 		}

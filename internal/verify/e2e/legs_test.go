@@ -313,8 +313,8 @@ func TestPeerMessageFrames(t *testing.T) {
 			w.t.Errorf("without the setting: got %+v", e)
 		}
 	})
-	onlyBobCalls := func(_ context.Context, caller, _ invitation.User) (bool, error) { return caller == "bob", nil }
-	bubble(t, ringfleet.Config{PeerMessages: true, MayInvite: onlyBobCalls}, func(w *world) {
+	onlyAliceCalls := func(_ context.Context, caller, _ invitation.User) (bool, error) { return caller == "alice", nil }
+	bubble(t, ringfleet.Config{PeerMessages: true, MayInvite: onlyAliceCalls}, func(w *world) {
 		alice, carol := w.online("alice", "phone"), w.online("carol", "phone")
 		alice.talk(hello("bob"))
 		if got := receipt(alice); !got.Offline {
@@ -332,7 +332,7 @@ func TestPeerMessageFrames(t *testing.T) {
 		}
 		carol.talk(hello("alice"))
 		if e := carol.rejection(); e.Error != invitation.Forbidden {
-			w.t.Errorf("between users who may not invite each other: got %+v", e)
+			w.t.Errorf("from a user who may not invite the other: got %+v", e)
 		}
 		carol.talk(invitation.Talk{Receipt: &invitation.PeerReceipt{Peer: "alice", Stream: 7, Seq: 1}})
 		alice.hearsNothing()

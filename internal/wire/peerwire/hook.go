@@ -26,8 +26,12 @@ func DecodeQuestion(p *peerpb.HookQuestion) (invitation.Question, error) {
 	if err != nil || len(p.GetId()) != len(invitation.ID{}) {
 		return invitation.Question{}, malformed("not a question for the hook")
 	}
+	purpose := invitation.PurposeCall
+	if roster != nil { // the API neither transfers nor opens a call
+		purpose = invitation.PurposeAdd
+	}
 	return invitation.Question{
-		Purpose: invitation.PurposeCall, ID: invitation.ID(p.GetId()), Device: invitation.Agent, ByAPI: true,
+		Purpose: purpose, ID: invitation.ID(p.GetId()), Device: invitation.Agent, ByAPI: true,
 		Caller: invitation.User(p.GetCaller()), Callee: invitation.User(p.GetCallee()), ChannelID: p.GetChannelId(),
 		Video: p.GetVideo(), Call: roster, Group: p.GetGroup(),
 	}, nil

@@ -673,6 +673,11 @@ export interface PutRegistrationRequest {
   sandbox?: boolean;
   p256dh?: string;
   auth?: string;
+  /**
+   * The session in which the device is signed in, as in UserSession. EndSession for that session removes the
+   * registration. By default it is the session of the device's login, if the device is connected.
+   */
+  session?: string;
 }
 
 /** PutRegistrationResponse has the registration as it is stored. */
@@ -963,7 +968,7 @@ export interface EndSessionRequest {
 /** UserSession is a session on your platform, such as the sign-in of one browser. */
 export interface UserSession {
   user?: string;
-  /** The claim `sid` of the devices' tokens, or the Session of their identities. 1 to 256 bytes. */
+  /** The claim `sid` or `session_id` of the devices' tokens, or the Session of their identities. 1 to 256 bytes. */
   id?: string;
 }
 

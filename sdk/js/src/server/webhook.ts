@@ -38,12 +38,13 @@ export interface MayInviteQuestion {
    * The users of a presence query, with `--may-invite-batch`. Answer with those that you allow: `{ allowed: [...] }`.
    */
   callees?: string[];
-  /** All users who would meet, with each pair in both orders. A block list is one loop over them. */
+  /** All users who would meet, with each pair in both orders. The node also asks about each pair by itself. */
   pairs?: [string, string][];
-  /** `call`, `presence` or `message`. Treat any other value like `call`. */
+  /**
+   * `call`, `add`, `transfer`, `return`, `presence` or `message`. With `meet` the node asks only whether the two users
+   * may be in one call. Treat any other value like `call`.
+   */
   purpose?: string;
-  /** The callee writes the text, and the node asks again with the two users swapped. */
-  reply?: boolean;
   /** The id of the invitation. */
   invitation?: string;
   /** It is missing if the node has met the call without an invitation. Then `channel_id` and `video` may be, too. */
