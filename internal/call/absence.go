@@ -148,6 +148,14 @@ func (l *leg) ownSeatLostAt(s *Step) Time {
 	return max(at.Add(ownExtraGrace), l.home.holdUntil, l.lastHomeUntil(s))
 }
 
+// forsaken reports whether this leg's device is the last in its call, and has been missing for its whole grace. Its home
+// keeps the seat for ownExtraGrace more, but nobody must ring for such a call.
+func (l *leg) forsaken(s *Step) bool {
+	lostAt := l.ownSeatLostAt(s)
+	graceIsOver := lostAt != 0 && s.Now.Add(ownExtraGrace) >= lostAt && s.Now >= l.home.holdUntil
+	return graceIsOver && l.stage != vacant && !l.anyPeer((*peer).seatKept)
+}
+
 // lastHomeUntil returns until when this home keeps its leg because no other home would report the end of the call.
 func (l *leg) lastHomeUntil(s *Step) Time {
 	reportsEnd := func(p *peer) bool {

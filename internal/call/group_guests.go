@@ -166,7 +166,7 @@ func (h *Home) groupOf(s *Step, send *invitation.Call) (*ticket.Group, invitatio
 		return nil, invitation.NodeRecovering
 	case l != nil && l.leftRingsBehind() && l.bringsOwnRing(send):
 		return l.groupWithoutHost(s.Now)
-	case l == nil || !l.stage.seated():
+	case l == nil || !l.stage.seated() || l.forsaken(s):
 		return nil, invitation.NoSuchCall
 	case l.group == nil:
 		return l.pairAsGroup(s)
@@ -236,7 +236,8 @@ func (h *Home) Expect(s *Step, id invitation.ID, user invitation.User, a *invita
 	return h.HoldRing(s, id, user, a, d, Ring{})
 }
 
-// HoldRing is like Expect, and also makes the member hold the ring. It cancels a ring that it knows to have ended.
+// HoldRing is like Expect, and also makes the member hold the ring. It cancels a ring that it knows to have ended,
+// or for which nobody waits.
 func (h *Home) HoldRing(
 	s *Step, id invitation.ID, user invitation.User, a *invitation.Addition, d time.Duration, r Ring,
 ) bool {
@@ -254,7 +255,7 @@ func (h *Home) HoldRing(
 	}
 	h.cancelInherited(s, id, user, a.Roster.ID)
 	return h.atCall(s, a.Roster.ID, func(l *leg) {
-		if r.For > 0 && l.knowsEnded(id) {
+		if r.For > 0 && (l.knowsEnded(id) || l.forsaken(s)) {
 			s.Effects = append(s.Effects, Effect{CancelRing: id})
 			return
 		}

@@ -90,6 +90,9 @@ func (w *world) receiveEvents(from *process, body []byte) error {
 	w.post(func() {
 		for _, message := range batch {
 			e := message.Data
+			if e.Outcome == "forgotten" && e.State == "IDLE" {
+				continue // it only frees a reservation, and the call may still begin; see docs/backends/limits.md
+			}
 			e.ID, e.At = message.ID, w.now()
 			e.Type = strings.TrimPrefix(message.Type, "com.ringfleet.invitation.")
 			w.chronicle.Events = append(w.chronicle.Events, e)

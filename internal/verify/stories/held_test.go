@@ -67,10 +67,11 @@ func TestHeldRingEndsAfterARestart(t *testing.T) {
 	t.Parallel()
 	const restart = "nodes=1" + annTalksToBen + "7s a dies \n 9s a recovers \n 100s ann holds \n"
 	t.Run("by its timer", func(t *testing.T) {
-		script(t, restart+"5s ann transfers cat").wantLeg("ben", "1 s to 65 s nobody came")
+		script(t, restart+"5s ann transfers cat \n 67s ann declines ben").wantLeg("ben", "1 s to 67 s nobody came")
 	})
 	t.Run("by a decline", func(t *testing.T) {
-		script(t, restart+"5s ann transfers cat \n 30s cat declines ann").wantLeg("ben", "1 s to 30 s nobody came")
+		p := script(t, restart+"5s ann transfers cat \n 30s cat declines ann \n 31s ann declines ben")
+		p.wantLeg("ben", "1 s to 31 s nobody came")
 	})
 	for _, stop := range []string{"ann cancels cat", "ann hangs-up", "backend removes ben cat"} {
 		t.Run(stop, func(t *testing.T) {

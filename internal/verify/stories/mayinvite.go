@@ -59,19 +59,12 @@ func (w *world) serveQuestion(ctx context.Context, body []byte, response http.Re
 	return json.NewEncoder(response).Encode(answer)
 }
 
-// decide keeps two users apart, and gives the story's time limit to each call that begins with two users.
+// decide has a block list that reads only the two users. It gives the story's time limit to each call that begins with
+// two users.
 func (w *world) decide(q judge.Question) map[string]any {
-	company := []string{q.Caller}
-	if q.Call != nil {
-		company = append(company, q.Call.Members...)
-	}
-	allow := true
-	for i, user := range w.chronicle.Apart {
-		if q.Callee == user && slices.Contains(company, w.chronicle.Apart[1-i]) {
-			allow = false
-		}
-	}
-	answer := map[string]any{"allow": allow}
+	apart := w.chronicle.Apart
+	blocked := slices.Equal([]string{q.Caller, q.Callee}, apart[:]) || slices.Equal([]string{q.Callee, q.Caller}, apart[:])
+	answer := map[string]any{"allow": !blocked}
 	if q.Call == nil && w.story.Limit > 0 {
 		answer["max_talk_ms"] = w.story.Limit / time.Millisecond
 	}
@@ -106,7 +99,7 @@ func (w *world) noteAnswered(q judge.Question) {
 
 // ringAskedAbout returns the ring that cannot begin without the answer to a question, or nil.
 func (w *world) ringAskedAbout(q judge.Question) *ring {
-	if q.Entering || q.InProgress {
+	if q.Entering || q.InProgress || q.Purpose == "meet" {
 		return nil
 	}
 	isNamed := func(r *ring) bool { return r.asked == q.Invitation }

@@ -65,12 +65,13 @@ const annAndBenLoseMedia = `
 func TestTheNoMediaTimeoutBeginsAgain(t *testing.T) {
 	t.Parallel()
 	for name, steps := range map[string]string{
-		"after a hold":    "20s ben holds \n 70s ben resumes",
-		"after media":     "20s ben regains-media \n 70s ben loses-media",
-		"after an add":    "20s ann adds cat \n 70s cat declines ann",
-		"after a move":    "20s ann holds \n 30s ben moves \n 70s ann resumes",
-		"after a guest":   "20s ann adds cat \n 21s cat answers ann \n 70s cat loses-media",
-		"with a transfer": "20s ann adds cat \n 21s cat answers ann \n 25s cat transfers dan \n 70s dan declines cat",
+		"after a hold":  "20s ben holds \n 70s ben resumes",
+		"after media":   "20s ben regains-media \n 70s ben loses-media",
+		"after an add":  "20s ann adds cat \n 70s cat declines ann",
+		"after a move":  "20s ann holds \n 30s ben moves \n 70s ann resumes",
+		"after a guest": "20s ann adds cat \n 21s cat answers ann \n 70s cat loses-media",
+		"with a transfer": "20s ann adds cat \n 21s cat answers ann \n 25s cat transfers dan \n 60s dan declines cat \n" +
+			"70s cat declines ann",
 	} {
 		t.Run(name, func(t *testing.T) {
 			script(t, "no-media=30s"+annAndBenLoseMedia+steps+"\n 110s ben regains-media").wantNoMediaEnd(100, "ann", "ben")

@@ -33,10 +33,10 @@ func TestTheWaitEndsOnTheNewLeg(t *testing.T) {
 	t.Parallel()
 	const moved = annTalksToBen + "5s ann transfers cat \n 10s ben moves \n 60s ann holds \n"
 	t.Run("the guest declines", func(t *testing.T) {
-		p := script(t, moved+"11s cat declines ann")
+		p := script(t, moved+"11s cat declines ann \n 12s ann declines ben")
 		p.wantCallEnded("HUNG_UP 4 s")
 		last := p.Legs[len(p.Legs)-1]
-		p.want("ben's new leg ends", []string{seconds(last.Ended) + flagged(last.End.NobodyCame, "alone")}, "11 s alone")
+		p.want("ben's new leg ends", []string{seconds(last.Ended) + flagged(last.End.NobodyCame, "alone")}, "12 s alone")
 	})
 	t.Run("he hangs up", func(t *testing.T) {
 		script(t, moved+"11s ben hangs-up").wantStopped("cat", "11 s")

@@ -196,14 +196,15 @@ func TestTheOneWhoWaitsLearnsThatNobodyCame(t *testing.T) {
 	t.Parallel()
 	for _, at := range sweep([]int{6, 10, 30}, 6, 30) {
 		t.Run(fmt.Sprint("declined at ", at), func(t *testing.T) {
-			p := script(t, annTalksToBen+fmt.Sprintf("5s ann transfers cat \n %ds cat declines ann \n 60s ann holds", at))
-			p.wantLeg("ben", fmt.Sprintf("1 s to %d s nobody came", at))
+			declines := fmt.Sprintf("%ds cat declines ann \n %ds ann declines ben \n", at, at+1)
+			p := script(t, annTalksToBen+"5s ann transfers cat \n"+declines+"60s ann holds")
+			p.wantLeg("ben", fmt.Sprintf("1 s to %d s nobody came", at+1))
 			p.wantCallEnded("HUNG_UP 4 s")
 		})
 	}
 	t.Run("unanswered", func(t *testing.T) {
-		p := script(t, annTalksToBen+"5s ann transfers cat \n 100s ann holds")
-		p.wantLeg("ben", "1 s to 65 s nobody came")
+		p := script(t, annTalksToBen+"5s ann transfers cat \n 160s ann holds")
+		p.wantLeg("ben", "1 s to 125 s nobody came") // the return rings for a minute, too
 	})
 }
 

@@ -8,7 +8,7 @@ import (
 // In these stories a user is left alone, and the call must end as soon as nobody can come.
 
 // The decline reaches ben's home in the instant in which a timer of his ended leg is due.
-func TestADeclinedTransferEndsTheCallAtOnce(t *testing.T) {
+func TestADeclinedReturnEndsTheCallAtOnce(t *testing.T) {
 	t.Parallel()
 	script(t, `nodes=1 latency=1ms
 		 0s dan dials ben
@@ -18,7 +18,8 @@ func TestADeclinedTransferEndsTheCallAtOnce(t *testing.T) {
 		18s ben answers dan
 		28s ben transfers cat
 		33s cat declines ben
-	`).wantLeg("dan", "1 s to 33 s nobody came")
+		35s ben declines dan
+	`).wantLeg("dan", "1 s to 35 s nobody came")
 }
 
 // Ann's new device cannot join, because a node is slow. Her seat is kept for as long as the nodes remember that lag.

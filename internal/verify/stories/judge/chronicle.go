@@ -268,6 +268,7 @@ type Member struct {
 
 // Question is a request to may-invite.
 type Question struct {
+	Purpose    string `json:"purpose"`
 	Caller     string `json:"caller"`
 	Callee     string `json:"callee"`
 	Invitation string `json:"invitation"`
@@ -290,6 +291,7 @@ type Event struct {
 	Caller            string   `json:"caller"`
 	Callee            string   `json:"callee"`
 	Outcome           string   `json:"outcome"`
+	State             string   `json:"state"`
 	Member            string   `json:"member"`
 	Reason            string   `json:"reason"`
 	EndedBy           string   `json:"ended_by"`
