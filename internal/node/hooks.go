@@ -74,7 +74,7 @@ func (n *Node) newPlaces() *places.Places {
 // TrySend is the optional method of gateway.Backend. It costs a message to the home, which is worthwhile only if each
 // question takes a place, or if it causes an event.
 func (b backend) TrySend(user invitation.User, device invitation.Device, send *invitation.Call) invitation.Answer {
-	if b.node.events == nil && !b.node.places.Used() {
+	if !b.node.events.ReportsUnsent() && !b.node.places.Used() {
 		return invitation.Answer{}
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)

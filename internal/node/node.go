@@ -219,6 +219,7 @@ func (n *Node) open() (err error) {
 	n.events, err = eventsource.New(eventsource.Config{
 		Self: c.Name, Events: n.storage.WithSink(c.Events), WakeOthers: c.Session.Policy == session.Multi,
 		Copies: c.Cluster != nil, WallClock: c.WallClock, Outcomes: c.MaxOutcomes >= 0, Logger: c.Logger,
+		Receivers: len(c.Events.Sinks) > 0,
 	})
 	return err
 }

@@ -29,6 +29,8 @@ type Config struct {
 	WakeOthers bool
 	// Outcomes says that the nodes store outcomes, from which the event for a group is made.
 	Outcomes bool
+	// Receivers says that a sink other than the history gets the events.
+	Receivers bool
 	// Copies makes other nodes keep replicas of undelivered outcomes.
 	Copies    bool
 	WallClock func() time.Time
@@ -47,6 +49,9 @@ type Source struct {
 
 	questions questions
 	lookups   atomic.Int64 // the lookups that are scheduled or running
+
+	open  context.Context //nolint:containedctx // it is done after Close, which stops the lookups of unsent calls
+	close context.CancelFunc
 }
 
 // New returns a source, nil if there are no sinks. Call [Source.Connect] before the first event.
@@ -55,6 +60,7 @@ func New(config Config) (*Source, error) {
 		return nil, err
 	}
 	s := &Source{config: config, questions: questions{waiting: map[invitation.ID]*question{}}}
+	s.open, s.close = context.WithCancel(context.Background())
 	s.config.WakeOthers = config.WakeOthers && config.Events.Links != nil
 	config.Events.Logger, config.Events.LinkSent = config.Logger, s.config.WakeOthers
 	if config.Copies {
@@ -81,6 +87,7 @@ func (s *Source) Connect(p *peers.Peers, r *rpc.Nodes, g *replication.Group) {
 // Close stops the delivery, and saves or counts the events that are left.
 func (s *Source) Close(ctx context.Context) {
 	if s != nil {
+		s.close()
 		s.stream.Shutdown(ctx)
 	}
 }

@@ -32,9 +32,12 @@ type question struct {
 	mayHold bool // the back end may hold a reservation from an earlier question
 }
 
+// ReportsUnsent reports whether a call that never begins gets an event. The history keeps no such event.
+func (s *Source) ReportsUnsent() bool { return s != nil && s.config.Receivers }
+
 // Asking is called before may-invite gets a question. Call done when the hook has returned.
 func (s *Source) Asking(q *invitation.Question) (done func(refused bool)) {
-	if s == nil || q.Device == "" {
+	if !s.ReportsUnsent() || q.Device == "" {
 		return func(bool) {}
 	}
 	all, latest := &s.questions, &question{Question: *q}
@@ -88,10 +91,10 @@ func (all *questions) take(q *question) bool {
 
 // lookUpUnsent emits the event for a question, unless some node has the invitation.
 func (s *Source) lookUpUnsent(q *question, retries int) {
-	if !s.questions.has(q) {
+	if !s.questions.has(q) || s.open.Err() != nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), rpc.Timeout)
+	ctx, cancel := context.WithTimeout(s.open, rpc.Timeout)
 	defer cancel()
 	request := &apipb.GetInvitationRequest{InvitationId: q.ID.String()}
 	_, err := s.remote.DoAtOwner(ctx, q.ID.Shard(), rpc.GetInvitation, request)
