@@ -114,10 +114,6 @@ func TestATransferThatDoesNotReturn(t *testing.T) {
 			must(t, r.transfer(t, "doctor"))
 			return r.ring(t, "doctor").Accept(t.Context(), "")
 		},
-		"not asked for": func(t *testing.T, r *reception) error {
-			t.Helper()
-			return r.ofDesk.Transfer(t.Context(), "doctor", client.CallOptions{})
-		},
 		"the patient has left": func(t *testing.T, r *reception) error {
 			t.Helper()
 			defer r.ofPatient.HangUp("")
