@@ -39,7 +39,7 @@ func overloaded(after time.Duration, cause invitation.Cause) *rejection {
 func (c *conn) login(l *wire.Login) {
 	r := c.authenticate(l)
 	if r == nil {
-		r = c.attach(l)
+		r = c.attachInSession(l)
 	}
 	if r == nil {
 		c.g.stats.countLogin(0)

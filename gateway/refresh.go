@@ -82,6 +82,7 @@ func (q *refreshQueue) next() *conn {
 func (c *conn) refresh() {
 	who, err := c.askRefresh()
 	if auth.Explain(err) != nil {
+		c.g.stats.renewals[1].Add(1)
 		c.signOut()
 		return
 	}
@@ -128,7 +129,6 @@ func (c *conn) askRefresh() (renewed auth.Identity, err error) {
 // has reported its calls. Without the backend's help the connection ends at once.
 func (c *conn) signOut() {
 	g := c.g
-	g.stats.renewals[1].Add(1)
 	if b, ok := g.backend.(signOutBackend); ok && !c.ending() {
 		ctx, cancel := context.WithTimeout(context.Background(), changeTimeout)
 		defer cancel()

@@ -36,6 +36,9 @@ type Registration struct {
 
 	User   invitation.User
 	Device invitation.Device
+	// Session is a hash of the session in which the device has registered, or "". A store must keep it, because the end of
+	// that session removes the registration.
+	Session string
 	// Registered is when the device last registered. Stores keep it to the millisecond.
 	Registered time.Time
 

@@ -15,7 +15,7 @@ const LogoutLifetime = 30 * 24 * time.Hour
 // login while nodes run. An erased user has hashes in place of ids, as in [Order].
 type Logout struct {
 	User    invitation.User
-	Device  invitation.Device // "": all devices
+	Device  invitation.Device // "": all devices; with a slash it names a session that has ended
 	Through uint64            // the highest login number that has ended
 	At      time.Time         // as in [Order]
 }

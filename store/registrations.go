@@ -28,12 +28,13 @@ func (s *Store) PutRegistration(ctx context.Context, r push.Registration) error 
 		if err := renameDevice(ctx, tx, r); err != nil {
 			return err
 		}
-		_, err := tx.ExecContext(ctx, `INSERT INTO ringfleet_registrations (id, `+registrationColumns+`)
-			VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12)
+		_, err := tx.ExecContext(ctx, `INSERT INTO ringfleet_registrations (id, `+registrationColumns+`,
+				session_hash, session_at)
+			VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $10)
 			ON CONFLICT (id) DO UPDATE SET user_id = $2, device = $3, fid = $6, sandbox = $7, p256dh = $8, auth = $9,
-				registered_at = $10, last_error = $11, skip_until_at = $12`,
+				registered_at = $10, last_error = $11, skip_until_at = $12, session_hash = $13, session_at = $10`,
 			id, user, string(r.Device), r.App, r.Token, r.FID, r.Sandbox, r.P256DH, r.Auth, toMillis(r.Registered),
-			storable(r.Error), toMillis(r.SkipUntil))
+			storable(r.Error), toMillis(r.SkipUntil), storable(r.Session))
 		if err != nil {
 			return err
 		}
@@ -72,7 +73,8 @@ func renameDevice(ctx context.Context, tx *sql.Tx, r push.Registration) error {
 func (s *Store) Registrations(ctx context.Context, user invitation.User) (all []push.Registration, err error) {
 	err = s.do(ctx, opReadRegistrations, user, func() error {
 		// The age is not compared in the query, so that the database cannot choose the index of ages.
-		all, err = collect(ctx, s.config.DB, scanRegistration, `SELECT `+registrationColumns+`
+		all, err = collect(ctx, s.config.DB, scanRegistration, `SELECT `+registrationColumns+`,
+				CASE WHEN session_at = registered_at THEN session_hash ELSE '' END
 			FROM ringfleet_registrations WHERE user_id = $1 ORDER BY registered_at DESC, id`, string(user))
 		return err
 	})
@@ -85,7 +87,7 @@ func (s *Store) Registrations(ctx context.Context, user invitation.User) (all []
 func scanRegistration(rows *sql.Rows) (r push.Registration, err error) {
 	var registered, skipUntil int64
 	err = rows.Scan(&r.User, &r.Device, &r.App, &r.Token, &r.FID, &r.Sandbox, &r.P256DH, &r.Auth, &registered, &r.Error,
-		&skipUntil)
+		&skipUntil, &r.Session)
 	r.Registered, r.SkipUntil = fromMillis(registered), fromMillis(skipUntil)
 	return r, err
 }

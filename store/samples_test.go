@@ -36,6 +36,10 @@ var (
 			Error: "DeviceTokenNotForTopic", SkipUntil: sampleTime(3600),
 		},
 	}
+	// sampleInSession is in the samples from format 12 on.
+	sampleInSession = push.Registration{
+		App: "ios", Token: "0a0b", User: "olga", Device: "phone", Session: "5e55", Registered: sampleTime(4),
+	}
 	sampleOn = store.DoNotDisturb{
 		User: "bob", Until: sampleTime(900), Response: "开会 'til 5", Changed: sampleTime(0).Add(7),
 	}
@@ -102,6 +106,7 @@ func fillSample(t *testing.T, s *store.Store) {
 	for _, r := range sampleRegistrations {
 		must(t, s.PutRegistration(ctx, r))
 	}
+	must(t, s.PutRegistration(ctx, sampleInSession))
 	must(t, s.PutDoNotDisturb(ctx, []store.DoNotDisturb{sampleOn, sampleOff}))
 	must(t, s.MarkSeen(ctx, "erin", sampleNamed.Ended))
 	must(t, s.MarkDeleted(ctx, "bob", []store.Position{sampleRecords[0].Position()}, sampleTime(100))) // from format 9 on
@@ -186,6 +191,17 @@ func checkSample(t *testing.T, s *store.Store) {
 	moved.User = "carol"
 	must(t, s.PutRegistration(ctx, moved))
 	same(t, "after a registration has moved", tokens(t, s, "bob"), "sample-installation 00ff00ff")
+}
+
+func checkSampleSession(t *testing.T, d database, s *store.Store) {
+	t.Helper()
+	registrations, err := s.Registrations(t.Context(), "olga")
+	must(t, err)
+	same(t, "a registration with its session", registrations, []push.Registration{sampleInSession})
+	d.exec(t, `UPDATE ringfleet_registrations SET registered_at = registered_at + 1 WHERE user_id = 'olga'`)
+	registrations, err = s.Registrations(t.Context(), "olga")
+	must(t, err)
+	same(t, "the session after an earlier version has renewed the registration", registrations[0].Session, "")
 }
 
 func checkSampleLimitAndLogout(t *testing.T, s *store.Store) {
@@ -278,6 +294,9 @@ func testSamples(t *testing.T, fresh database) {
 		}
 		s := d.open(t)
 		checkSample(t, s)
+		if format >= 12 {
+			checkSampleSession(t, d, s)
+		}
 		if format >= 11 {
 			same(t, "a second call with one place", takesPlace(t, s, ring("other"), 1, sampleTime(1)), false)
 			same(t, "the call that has the place", takesPlace(t, s, ring("sample"), 1, sampleTime(1)), true)

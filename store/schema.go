@@ -341,11 +341,19 @@ var migrations = []migration{{
 		)`,
 		`CREATE INDEX IF NOT EXISTS ringfleet_place_keys_time ON ringfleet_place_keys (taken_at)`,
 	},
+}, {
+	minReader: 1,
+	statements: []string{
+		// session_hash is valid only if session_at equals registered_at, because a node of an earlier version renews a
+		// registration without changing these columns.
+		`ALTER TABLE ringfleet_registrations ADD COLUMN session_hash TEXT NOT NULL DEFAULT ''`,
+		`ALTER TABLE ringfleet_registrations ADD COLUMN session_at BIGINT NOT NULL DEFAULT 0`,
+	},
 }}
 
 // probes name the columns that this version uses. They fail if one is missing.
 var probes = []string{
-	`SELECT id, ` + registrationColumns + ` FROM ringfleet_registrations LIMIT 0`,
+	`SELECT id, ` + registrationColumns + `, session_hash, session_at FROM ringfleet_registrations LIMIT 0`,
 	`SELECT ` + doNotDisturbColumns + ` FROM ringfleet_do_not_disturb LIMIT 0`,
 	`SELECT ` + historyColumns + `, call_corrected, outcome_rank FROM ringfleet_history LIMIT 0`,
 	`SELECT ` + orderColumns + ` FROM ringfleet_orders LIMIT 0`,

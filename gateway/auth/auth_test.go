@@ -435,10 +435,12 @@ func TestSessionOfAToken(t *testing.T) {
 		t.Fatal(err)
 	}
 	j := newJWT(t, auth.JWTConfig{Keys: []auth.Key{key}})
-	for sid, want := range map[any]string{"s1": "s1", 7: "", strings.Repeat("s", auth.MaxSession+1): ""} {
-		token := sign(t, jwt.SigningMethodHS256, secret, with(alice(time.Hour), "sid", sid))
-		if who, err := j.Authenticate(t.Context(), auth.Request{Token: token}); err != nil || who.Session != want {
-			t.Errorf("the sid %.10v gives the session %q, %v", sid, who.Session, err)
+	for sid, want := range map[any]string{"s1": "s1", 7: "7", strings.Repeat("s", auth.MaxSession+1): "", true: ""} {
+		for _, claim := range []string{"sid", "session_id"} {
+			token := sign(t, jwt.SigningMethodHS256, secret, with(alice(time.Hour), claim, sid))
+			if who, err := j.Authenticate(t.Context(), auth.Request{Token: token}); err != nil || who.Session != want {
+				t.Errorf("the %s %.10v gives the session %q, %v", claim, sid, who.Session, err)
+			}
 		}
 	}
 }

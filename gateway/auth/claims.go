@@ -48,10 +48,7 @@ func (j *JWT) identity(claims jwt.MapClaims, now time.Time) (Identity, error) {
 	if err != nil {
 		return Identity{}, err
 	}
-	who := Identity{User: user, Expires: expires.Add(j.config.Leeway)}
-	if sid, _ := claims["sid"].(string); CheckSession(sid) == nil { // an issuer may use the claim for something else
-		who.Session = sid
-	}
+	who := Identity{User: user, Expires: expires.Add(j.config.Leeway), Session: sessionOf(claims)}
 	if j.config.Profiles { // a claim that is not a string is ignored
 		who.Profile.Name, _ = claims["name"].(string)
 		who.Profile.Picture, _ = claims["picture"].(string)
@@ -60,6 +57,21 @@ func (j *JWT) identity(claims jwt.MapClaims, now time.Time) (Identity, error) {
 		return Identity{}, refuse(ErrClaims, fmt.Sprintf("the claim %s is invalid: %v", j.config.LimitsClaim, err), "")
 	}
 	return who, nil
+}
+
+// sessionOf returns the session in the claims, or "". It skips a claim that cannot be a session, because an issuer may use
+// that name for something else.
+func sessionOf(claims jwt.MapClaims) string {
+	for _, name := range []string{"sid", "session_id"} {
+		session, _ := claims[name].(string)
+		if number, ok := claims[name].(json.Number); ok {
+			session = number.String()
+		}
+		if session != "" && CheckSession(session) == nil {
+			return session
+		}
+	}
+	return ""
 }
 
 // limits returns the limits in the claims. A mistake is an error, because the token may be meant to lower a limit.

@@ -6,6 +6,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
@@ -26,6 +27,9 @@ func (s pushes) PutRegistration(
 	}
 	if err := checkDevice(r.Msg.GetDevice()); err != nil {
 		return nil, err
+	}
+	if err := auth.CheckSession(r.Msg.GetSession()); err != nil {
+		return nil, invalid("session: %v", err)
 	}
 	return do[apipb.PutRegistrationResponse](ctx, s.Server, Target{Here: true}, rpc.PutRegistration, r)
 }

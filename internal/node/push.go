@@ -23,14 +23,14 @@ func (n *Node) openPushes() (err error) {
 	}
 	config := pushes.Config{
 		Self: c.Name, Push: c.Push, Links: c.Events.Links, WallClock: c.WallClock,
-		AllDevices: c.Session.Policy == session.Multi, Logger: c.Logger,
+		AllDevices: c.Session.Policy == session.Multi, Logger: c.Logger, SessionOf: n.sessionOfRequest,
 	}
 	if fake, ok := c.Push.Store.(providerOpener); ok {
 		config.Open = fake.OpenProvider
 	}
 	n.pushes, err = pushes.New(config)
 	if c.Gateway.Push == nil {
-		c.Gateway.Push = n.withRegistrants(n.pushes.Gateway())
+		c.Gateway.Push = n.withSessions(n.pushes.Gateway())
 	}
 	return err
 }

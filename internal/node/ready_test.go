@@ -50,6 +50,7 @@ func TestReadyWithKeys(t *testing.T) {
 	_ = mistaken.Ready() // begins to read them
 	answer <- ""
 	until(t, "the reason", func() bool {
-		return strings.Contains(mistaken.Ready().Error(), "never read: http://127.0.0.1:1/keys answers")
+		why := mistaken.Ready().Error()
+		return strings.Contains(why, "never read: http://127.0.0.1:1/") && strings.Contains(why, " answers ")
 	})
 }

@@ -1,11 +1,16 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"time"
+
+	"connectrpc.com/connect"
 
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/internal/apiserver"
+	"github.com/ringfleet/ringfleet/internal/pseudonym"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -15,6 +20,9 @@ import (
 )
 
 // This file logs devices out whose session on the platform is over.
+
+// sessionLookup is how long a registration by the back end waits for the owner of its user.
+const sessionLookup = time.Second
 
 // EndSession logs out the devices of one session, on all nodes.
 func (n *Node) EndSession(ctx context.Context, user invitation.User, session string) error {
@@ -37,44 +45,64 @@ func (b backend) SignOut(ctx context.Context, conn uint64, user invitation.User,
 	return errors.Join(err, notRemoved)
 }
 
-// withRegistrants makes the hooks remember the session of each registration. hooks may be nil.
-func (n *Node) withRegistrants(hooks *gateway.Push) *gateway.Push {
+// SessionEnded is the optional method of gateway.Backend.
+func (b backend) SessionEnded(ctx context.Context, user invitation.User, session string) (bool, error) {
+	return b.node.users.SessionEnded(ctx, user, session)
+}
+
+// withSessions makes the hooks store the session with each registration. hooks may be nil.
+func (n *Node) withSessions(hooks *gateway.Push) *gateway.Push {
 	if hooks == nil {
 		return nil
 	}
 	register := hooks.Register
 	hooks.Register = func(ctx context.Context, r push.Registration) error {
-		home, _ := n.homes.Device(ctx, facts.Device{User: r.User, Name: r.Device})
-		if home != nil && home.Session != "" { // also if the request fails, because the store may have taken it
-			n.orders.PutRegistrant(r.User, r.Device, home.Session)
+		home, err := n.homes.Device(ctx, facts.Device{User: r.User, Name: r.Device})
+		if err != nil {
+			return err
+		}
+		if home != nil {
+			r.Session = pseudonym.Session(r.User, home.Session)
 		}
 		return register(ctx, r)
 	}
 	return hooks
 }
 
+// sessionOfRequest implements pushes.Config.SessionOf.
+func (n *Node) sessionOfRequest(ctx context.Context, r *apipb.PutRegistrationRequest) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, sessionLookup)
+	defer cancel()
+	user, session := invitation.User(r.GetUser()), r.GetSession()
+	if session == "" {
+		session = n.users.SessionOf(ctx, user, invitation.Device(r.GetDevice()))
+	} else if ended, _ := n.users.SessionEnded(ctx, user, session); ended {
+		return "", apierror.New(connect.CodeFailedPrecondition, "session: that session has ended")
+	}
+	return pseudonym.Session(user, session), nil
+}
+
 // unregisterSession implements apihandlers.Config.Unregister. The session of a device's home wins over the session in
 // which the device has registered.
 func (n *Node) unregisterSession(
 	ctx context.Context, user invitation.User, session string, known []peerwire.KnownDevice,
-) error {
+) (removed int, unassigned invitation.Device, err error) {
 	if n.pushes == nil {
-		return nil
+		return 0, "", nil
 	}
-	inSession := map[invitation.Device]bool{}
+	ofHome := map[invitation.Device]string{}
 	for _, d := range known {
-		inSession[d.Name] = d.Session != nil && *d.Session == session
-	}
-	err := n.pushes.ForgetFunc(ctx, user, func(device invitation.Device) bool {
-		if matches, hasHome := inSession[device]; hasHome {
-			return matches
+		if d.Session != nil {
+			ofHome[d.Name] = pseudonym.Session(user, *d.Session)
 		}
-		return n.orders.RegisteredIn(user, device, session)
+	}
+	ended := pseudonym.Session(user, session)
+	removed, err = n.pushes.ForgetFunc(ctx, user, func(r push.Registration) bool {
+		belongsTo := cmp.Or(ofHome[r.Device], r.Session)
+		if belongsTo == "" {
+			unassigned = r.Device
+		}
+		return belongsTo == ended
 	})
-	for device, matches := range inSession {
-		if err != nil && matches { // the device has no home when the request is repeated
-			n.orders.PutRegistrant(user, device, session)
-		}
-	}
-	return err
+	return removed, unassigned, err
 }

@@ -3,8 +3,11 @@ package node_test
 import (
 	"context"
 	"errors"
+	"strings"
 	"testing"
 	"time"
+
+	"connectrpc.com/connect"
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
@@ -13,6 +16,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/session"
+	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 
 // signIn attaches a device of bob, which registers for pushes. Its session has the name of the device.
@@ -61,14 +65,14 @@ func TestASignOutRemovesThePushRegistrationOfAClosedPage(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	c.await("home webpush", func() string { // the sessions take a moment to reach that node
-		for _, ended := range []string{"library", "kiosk"} {
-			if err := c.nodes[0].EndSession(t.Context(), "bob", ended); err != nil {
-				t.Fatal(err)
-			}
+	for _, ended := range []string{"library", "kiosk"} {
+		if err := c.nodes[0].EndSession(t.Context(), "bob", ended); err != nil {
+			t.Fatal(err)
 		}
-		return c.registrations()
-	})
+	}
+	if got := c.registrations(); got != "home webpush" {
+		t.Errorf("the registrations are %q", got)
+	}
 }
 
 func TestASignOutByRefreshRemovesThePushRegistrations(t *testing.T) {
@@ -78,4 +82,47 @@ func TestASignOutByRefreshRemovesThePushRegistrations(t *testing.T) {
 	c.signIn(0, "home", time.Hour)
 	c.signIn(1, "library", 2*time.Second)
 	c.await("home webpush", c.registrations)
+}
+
+// putInSession registers a device of bob as a back end does.
+func (c *pushCluster) putInSession(device, id string) error {
+	r := c.mock.NewRegistration(pushmock.Web)
+	_, err := c.nodes[0].API().PutRegistration(c.t.Context(), connect.NewRequest(&apipb.PutRegistrationRequest{
+		User: "bob", Device: device, App: r.App, Token: r.Token, P256Dh: r.P256DH, Auth: r.Auth, Session: id,
+	}))
+	return err
+}
+
+func TestASignOutRemovesPushRegistrationsAfterARestart(t *testing.T) {
+	before := newPushCluster(t, session.Multi)
+	before.signIn(0, "home", time.Hour)
+	before.signIn(1, "library", time.Hour)
+	before.signIn(2, "kiosk", time.Hour)
+	before.put("kiosk", pushmock.Web) // it takes the session of the device's login
+	if err := before.putInSession("phone", "s7"); err != nil {
+		t.Fatal(err)
+	}
+	before.put("phone", pushmock.Web) // a new token keeps the session
+
+	c := newPushCluster(t, session.Multi, func(config *ringfleet.Config) { config.Push.Store = before.store })
+	for _, ended := range []string{"library", "kiosk", "s7"} {
+		if err := c.nodes[0].EndSession(t.Context(), "bob", ended); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got := c.registrations(); got != "home webpush" {
+		t.Errorf("the registrations are %q", got)
+	}
+	if err := c.putInSession("phone", "s7"); connect.CodeOf(err) != connect.CodeFailedPrecondition {
+		t.Errorf("a registration in an ended session: %v", err)
+	}
+}
+
+func TestASignOutFailsIfARegistrationHasNoSession(t *testing.T) {
+	c := newPushCluster(t, session.Multi)
+	c.put("phone", pushmock.Web)
+	err := c.nodes[0].EndSession(t.Context(), "bob", "s7")
+	if connect.CodeOf(err) != connect.CodeFailedPrecondition || !strings.Contains(err.Error(), `"phone"`) {
+		t.Errorf("got %v", err)
+	}
 }

@@ -46,6 +46,14 @@ func Device(user invitation.User, device invitation.Device) invitation.Device {
 	return invitation.Device(fmt.Sprintf("%s%x", mark, sha256.Sum256([]byte(string(user)+"\n"+string(device)))))
 }
 
+// Session returns the name under which a user's session is stored, also if the user is not erased. It keeps "".
+func Session(user invitation.User, session string) string {
+	if session == "" {
+		return ""
+	}
+	return fmt.Sprintf("%x", sha256.Sum256([]byte("session\n"+string(user)+"\n"+session)))
+}
+
 // Covers reports whether the device in an order, which may be "" or a pseudonym, includes a device of the user.
 func Covers(ordered invitation.Device, user invitation.User, device invitation.Device) bool {
 	if ordered == "" || ordered == device {

@@ -44,6 +44,11 @@ const (
 	// answers UNIMPLEMENTED.
 	EndOneSession = "EndOneSession"
 
+	// HasSessionEnded and GetSessionOfDevice go to the owner of a user. The first takes an apipb.UserSession, and returns a
+	// BoolValue. The second takes a peerpb.DeviceName, and returns a StringValue.
+	HasSessionEnded    = "HasSessionEnded"
+	GetSessionOfDevice = "GetSessionOfDevice"
+
 	// Acknowledge reports that a device of the callee shows a pushed invitation, to the owner of the invitation's shard.
 	// AcknowledgeHere does so on the node that has the invitation. Their requests are an apipb.GetInvitationRequest.
 	Acknowledge     = "Acknowledge"

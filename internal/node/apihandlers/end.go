@@ -17,19 +17,26 @@ func (h *Handlers) endSession(ctx context.Context, r *apipb.EndSessionRequest) (
 	return &apipb.EndSessionResponse{Devices: ended}, err
 }
 
-// endOneSession logs out the devices whose last connection was in a session, and removes their push registrations.
+// endOneSession logs out the devices whose last connection was in a session, and removes their push registrations. It
+// fails if it finds none, while the user has a device without a session, because the request may have meant that device.
 func (h *Handlers) endOneSession(ctx context.Context, r *apipb.EndSessionRequest) (*apipb.EndSessionResponse, error) {
 	user, session := invitation.User(r.GetSession().GetUser()), r.GetSession().GetId()
+	awaitCopy := h.config.Users.EndSession(user, session) // before the query, so that no device logs in after it
+	defer awaitCopy(ctx)
 	known, err := h.config.Users.User(ctx, user)
 	if err != nil {
 		return nil, err
 	}
 	response := new(apipb.EndSessionResponse)
 	var incomplete error
+	var unassigned invitation.Device // it may belong to the session
 	for _, device := range known.Devices {
 		if device.Session == nil && device.Name != invitation.Agent {
 			incomplete = apierror.New(connect.CodeUnimplemented,
 				"a device of the user is on a node whose version does not know sessions: finish the upgrade, or use EndDevice")
+		}
+		if device.Session != nil && *device.Session == "" && device.Name != invitation.Agent && !device.LoggedOut {
+			unassigned = device.Name
 		}
 		if device.Session == nil || *device.Session != session {
 			continue
@@ -39,7 +46,16 @@ func (h *Handlers) endOneSession(ctx context.Context, r *apipb.EndSessionRequest
 		response.Devices = append(response.Devices, ended...)
 	}
 	slices.Sort(response.Devices)
-	return response, cmp.Or(h.config.Unregister(ctx, user, session, known.Devices), incomplete)
+	removed, asleep, err := h.config.Unregister(ctx, user, session, known.Devices)
+	if err != nil || incomplete != nil {
+		return response, cmp.Or(err, incomplete)
+	}
+	if unassigned = cmp.Or(unassigned, asleep); unassigned != "" && removed+len(response.Devices) == 0 {
+		return response, apierror.New(connect.CodeFailedPrecondition,
+			"the session has no device, and the device %q has no session: give tokens the claim sid, "+
+				"pass session to PutRegistration, or use EndDevice", unassigned)
+	}
+	return response, nil
 }
 
 func (h *Handlers) endDevice(ctx context.Context, r *apipb.EndDeviceRequest) (*apipb.EndDeviceResponse, error) {

@@ -27,8 +27,11 @@ type Config struct {
 	WallClock func() time.Time
 	// Recorded returns the caller's final state of an invitation in the history, or LocalIdle.
 	Recorded func(context.Context, invitation.ID) (invitation.LocalState, invitation.Reason, error)
-	// Unregister removes the push registrations of a session. known has the user's devices that have a home.
-	Unregister func(ctx context.Context, user invitation.User, session string, known []peerwire.KnownDevice) error
+	// Unregister removes the push registrations of a session, and returns their number. known has the user's devices that
+	// have a home. unassigned is a device whose registration stays because it has no session, or "".
+	Unregister func(
+		ctx context.Context, user invitation.User, session string, known []peerwire.KnownDevice,
+	) (removed int, unassigned invitation.Device, err error)
 	// Carrier logs devices in on this node.
 	Carrier client.Carrier
 }
@@ -54,6 +57,8 @@ type Users interface {
 	// EndLogins makes the directory reject the current logins of a device when they resume. "" stands for all devices.
 	// awaitCopy waits briefly until a second node knows that, too.
 	EndLogins(user invitation.User, device invitation.Device) (awaitCopy func(context.Context))
+	// EndSession makes the nodes reject all further logins in a session. awaitCopy is as for EndLogins.
+	EndSession(user invitation.User, session string) (awaitCopy func(context.Context))
 	// LogOut and Cancel have the same effect as a request from the device itself.
 	LogOut(ctx context.Context, user invitation.User, d *peerwire.KnownDevice) error
 	Cancel(ctx context.Context, user invitation.User, d *peerwire.KnownDevice, id invitation.ID) error

@@ -20,21 +20,19 @@ import (
 
 // Orders are the orders on one node. Create them with [New].
 type Orders struct {
-	hangUps     *table[store.Order]
-	limits      *table[store.CallLimit]
-	logouts     *table[store.Logout]
-	registrants *table[registrant] // not orders, but the end of a session needs them
-	wallClock   func() time.Time
+	hangUps   *table[store.Order]
+	limits    *table[store.CallLimit]
+	logouts   *table[store.Logout]
+	wallClock func() time.Time
 }
 
 // New returns the orders of a node. wallClock is the clock that numbers logins.
 func New(g *replication.Group, wallClock func() time.Time, d Directory) *Orders {
 	return &Orders{
-		hangUps:     newTable(g, hangUpKind()),
-		limits:      newTable(g, limitKind()),
-		logouts:     newTable(g, logoutKind(notifyOfLogouts(d))),
-		registrants: newTable(g, registrantKind()),
-		wallClock:   wallClock,
+		hangUps:   newTable(g, hangUpKind()),
+		limits:    newTable(g, limitKind()),
+		logouts:   newTable(g, logoutKind(notifyOfLogouts(d))),
+		wallClock: wallClock,
 	}
 }
 

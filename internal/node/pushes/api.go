@@ -66,14 +66,33 @@ func apiError(err error) error {
 }
 
 func (p *Pushes) put(ctx context.Context, r *apipb.PutRegistrationRequest) (*apipb.PutRegistrationResponse, error) {
+	session, err := p.sessionOf(ctx, r)
+	if err != nil {
+		return nil, err
+	}
 	row, err := p.register(ctx, push.Registration{
 		User: invitation.User(r.GetUser()), Device: invitation.Device(r.GetDevice()), App: r.GetApp(), Token: r.GetToken(),
-		FID: r.GetFid(), Sandbox: r.GetSandbox(), P256DH: r.GetP256Dh(), Auth: r.GetAuth(),
+		FID: r.GetFid(), Sandbox: r.GetSandbox(), P256DH: r.GetP256Dh(), Auth: r.GetAuth(), Session: session,
 	})
 	if err != nil {
 		return nil, apiError(err)
 	}
 	return &apipb.PutRegistrationResponse{Registration: p.describe(row)}, nil
+}
+
+// sessionOf keeps the session of a sleeping device whose token the back end renews.
+func (p *Pushes) sessionOf(ctx context.Context, r *apipb.PutRegistrationRequest) (string, error) {
+	session, err := p.config.SessionOf(ctx, r)
+	if session != "" || err != nil {
+		return session, err
+	}
+	rows, err := p.rows(ctx, r.GetUser())
+	for _, row := range rows {
+		if string(row.Device) == r.GetDevice() {
+			return row.Session, nil
+		}
+	}
+	return "", err
 }
 
 func (p *Pushes) list(
@@ -141,17 +160,21 @@ func (p *Pushes) Forget(ctx context.Context, user invitation.User, device invita
 	return n, apiError(err)
 }
 
-// ForgetFunc is like Forget, for the devices that match.
-func (p *Pushes) ForgetFunc(ctx context.Context, user invitation.User, match func(invitation.Device) bool) error {
-	return apiError(p.callStore(ctx, user, "unregister", func(ctx context.Context) error {
+// ForgetFunc is like Forget, for the registrations that match.
+func (p *Pushes) ForgetFunc(
+	ctx context.Context, user invitation.User, match func(push.Registration) bool,
+) (n int, err error) {
+	err = p.callStore(ctx, user, "unregister", func(ctx context.Context) error {
 		rows, err := p.store.Registrations(ctx, user)
 		for _, row := range rows {
-			if err == nil && match(row.Device) {
+			if err == nil && match(row) {
 				_, err = p.store.DeleteRegistration(ctx, user, row.ID(), row.Registered)
+				n++
 			}
 		}
 		return err
-	}))
+	})
+	return n, apiError(err)
 }
 
 func (p *Pushes) test(ctx context.Context, r *apipb.TestPushRequest) (*apipb.TestPushResponse, error) {

@@ -25,6 +25,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/replica"
 	"github.com/ringfleet/ringfleet/internal/telemetry/logsample"
 	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/push"
 )
 
@@ -61,6 +62,8 @@ type Config struct {
 	// devices, because otherwise the login of a woken device would log the ringing device out.
 	AllDevices bool
 	Logger     *slog.Logger
+	// SessionOf returns the [push.Registration.Session] for a request, "" if it is unknown, or an error of the API.
+	SessionOf func(context.Context, *apipb.PutRegistrationRequest) (string, error)
 	// Open returns the provider of an app. The default is [apps.Open].
 	Open func(push.App) (provider.Provider, error)
 }

@@ -46,6 +46,8 @@ type Users struct {
 
 // Register registers the handlers for the queries of other nodes with u.Remote.
 func (u *Users) Register() {
+	rpc.Handle(u.Remote, rpc.HasSessionEnded, u.hasSessionEnded, rpc.ReadOnly)
+	rpc.Handle(u.Remote, rpc.GetSessionOfDevice, u.getSessionOfDevice, rpc.ReadOnly)
 	rpc.Handle(u.Remote, rpc.LookHome, u.lookHome, rpc.ReadOnly)
 	rpc.Handle(u.Remote, rpc.GetPresence, u.getPresence, rpc.ReadOnly)
 	rpc.Handle(u.Remote, rpc.GetActivity, u.getActivity, rpc.ReadOnly)

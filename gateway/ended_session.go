@@ -1,0 +1,67 @@
+package gateway
+
+import (
+	"context"
+	"time"
+
+	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/wire"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// This file keeps out a device whose session has ended, although its token is still valid.
+
+// sessionBackend is the optional method SessionEnded of a [Backend]. It may block until ctx is done.
+type sessionBackend interface {
+	SessionEnded(ctx context.Context, user invitation.User, session string) (bool, error)
+}
+
+const (
+	// sessionWait is how long a login waits for SessionEnded. Without an answer the device logs in, because the loss of a
+	// node or of the store must not keep users from their calls.
+	sessionWait = 500 * time.Millisecond
+	// The gateway then asks again after pauses that double from the first to the last.
+	firstSessionPause = time.Second
+	lastSessionPause  = 64 * time.Second
+)
+
+// attachInSession is attach, unless the session of the login has ended. A device that reconnects is attached even then,
+// and is logged out before its next frame, so that the records of its calls get its reports.
+func (c *conn) attachInSession(l *wire.Login) *rejection {
+	ended, err := c.sessionEnded(l.Session)
+	if ended && !l.Resume {
+		return c.g.unauthenticated(auth.ErrSignedOut)
+	}
+	if r := c.attach(l); r != nil {
+		return r
+	}
+	if ended {
+		c.signOut()
+	} else if err != nil {
+		c.checkSessionAfter(l.Session, firstSessionPause)
+	}
+	return nil
+}
+
+func (c *conn) sessionEnded(session string) (bool, error) {
+	b, ok := c.g.backend.(sessionBackend)
+	if !ok || session == "" {
+		return false, nil
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), sessionWait)
+	defer cancel()
+	return b.SessionEnded(ctx, c.user, session)
+}
+
+func (c *conn) checkSessionAfter(session string, pause time.Duration) {
+	time.AfterFunc(pause, func() {
+		if c.ending() {
+			return
+		}
+		if ended, err := c.sessionEnded(session); ended {
+			c.signOut()
+		} else if err != nil {
+			c.checkSessionAfter(session, min(2*pause, lastSessionPause))
+		}
+	})
+}
