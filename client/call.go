@@ -136,7 +136,7 @@ type CallEnd struct {
 	TimeLimit bool // with CallHungUp and ByServer: the call has reached [Call.EndsAt]
 	// NobodyCame is set if the user has waited alone for somebody who rang, as after a transfer, and nobody came.
 	NobodyCame bool
-	// NoMedia is set with CallHungUp and ByServer if the media of all members had stopped for the nodes' no-media timeout.
+	// NoMedia is set with CallHungUp and ByServer if no member had media for the nodes' no-media timeout.
 	NoMedia bool
 }
 

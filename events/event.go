@@ -254,7 +254,7 @@ type Data struct {
 	// In call_ended, member_left.
 	TimeLimit bool `json:"time_limit,omitempty"`
 
-	// NoMedia is set if the nodes have ended the call, because the media of all members had stopped for
+	// NoMedia is set if the nodes have ended the call, because no member had media for
 	// `--no-media-timeout`. Then `reason` is `HUNG_UP`, and `ended_by` is `backend`.
 	// In call_ended, member_left.
 	NoMedia bool `json:"no_media,omitempty"`

@@ -145,7 +145,7 @@ type CallEnd struct {
 	TimeLimit bool // with CallHungUp by the back end: the call has reached its time limit
 	// NobodyCame is set in a view if the user has waited alone for somebody who rang, and nobody came.
 	NobodyCame bool
-	// NoMedia is set with CallHungUp by the back end if the media of all members had stopped for the no-media timeout.
+	// NoMedia is set with CallHungUp by the back end if no member had media for the no-media timeout.
 	NoMedia bool
 }
 

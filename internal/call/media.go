@@ -25,7 +25,7 @@ func (l *leg) reportMedia(now Time, r *invitation.Leg) {
 		o.stopMedia(o.clock(l.link.signAt))
 		o.Media = max(o.Media, r.Media)
 	}
-	o.ReportsStop = o.Media == invitation.MediaStopped && r.Media != invitation.MediaUnreported
+	o.ReportsStop = o.Media != invitation.MediaConnected && r.Media != invitation.MediaUnreported
 	same := o.Occupant == before
 	if o.answered() {
 		o.Quality = o.Quality.Merge(r.Quality)

@@ -8,7 +8,7 @@ import (
 
 // A call in which nobody can talk has a further time limit, [Config.NoMediaTimeout]. Each home times it by itself from
 // the Syncs that it gets anyway, so the rule needs no message, and no timer while any media is connected. The wait
-// begins when a home learns that the last media has stopped. So no device can shorten it with an invented time, and a
+// begins when a home learns that no media is connected. So no device can shorten it with an invented time, and a
 // new home waits for the whole timeout again.
 
 // mediaIsGone is the end of a call that has reached that limit.
@@ -23,7 +23,7 @@ func (l *leg) noteNoMedia(s *Step) {
 	}
 }
 
-// nobodyCanTalk reports whether all members are connected, have reported that their media has stopped, and wait for
+// nobodyCanTalk reports whether all members are connected, have reported that they have no media, and wait for
 // nothing.
 func (l *leg) nobodyCanTalk(s *Step) bool {
 	if l.stage != talking || !l.own.cannotTalk() {
@@ -47,6 +47,7 @@ const departureTime = 5 * time.Second
 
 // hasTakenMediaAlong reports whether the media of all remaining members has stopped when another member left. The SDK
 // reports such a stop by itself. An app that reports only the media of its first peer may still talk to the others.
+// A seat whose media has never connected proves nothing, because its app may report only the member who has left.
 func (l *leg) hasTakenMediaAlong(gone *peer) bool {
 	if gone.goneAt == 0 || !gone.answered() || gone.hasTimedOut() {
 		return false
@@ -54,15 +55,18 @@ func (l *leg) hasTakenMediaAlong(gone *peer) bool {
 	lastSign := min(gone.answeredAt.Add(gone.Held), gone.goneAt) // a lost member keeps its seat for a while
 	stoppedThen := func(s *seat) bool {
 		at := s.answeredAt.Add(s.Heard)
-		return lastSign.Add(-departureTime) <= at && at <= gone.goneAt.Add(departureTime)
+		return s.hadMedia() && lastSign.Add(-departureTime) <= at && at <= gone.goneAt.Add(departureTime)
 	}
-	stoppedApart := func(p *peer) bool { return p.inCall() && !stoppedThen(&p.seat) }
-	return stoppedThen(&l.own) && !l.anyPeer(stoppedApart)
+	stoppedApart := func(s *seat) bool { return s.hadMedia() && !stoppedThen(s) }
+	anySeat := func(f func(*seat) bool) bool {
+		return f(&l.own) || l.anyPeer(func(p *peer) bool { return p.inCall() && f(&p.seat) })
+	}
+	return anySeat(stoppedThen) && !anySeat(stoppedApart)
 }
 
 func (p *peer) hasTimedOut() bool { return p.end != nil && p.end.NoMedia }
 
-// cannotTalk reports whether the seat's media has stopped, and its user has not put the call on hold.
+// cannotTalk reports whether the seat has no media, and its user has not put the call on hold.
 func (o *Occupant) cannotTalk() bool { return o.ReportsStop && !o.Hold }
 
 // noMediaAt returns when the wait is over; 0: there is none. It is over at once if the wait of another member's home

@@ -33,8 +33,8 @@ type Occupant struct {
 	Vacated invitation.CallEndReason // how the call ends unless a new leg takes the seat; 0: it is not vacant
 	Hold    bool
 	Inputs  invitation.Inputs
-	// ReportsStop is set if the media has stopped, and the app that has the seat now reports its media. Media alone does
-	// not show that, because the media also stops when another app takes the seat. Nodes of earlier releases never set it.
+	// ReportsStop is set if the app that has the seat now reports that its media has stopped, or has not connected yet.
+	// Media alone does not show that, because the media also stops when another app takes the seat.
 	ReportsStop bool
 
 	// Held is the seat's clock at its device's last sign of life, or at its end. It says since when a device is missing.

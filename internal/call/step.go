@@ -24,7 +24,7 @@ type Config struct {
 	// effect.
 	Restricted bool
 	Keys       *ticket.Keys // nil: devices get no tickets
-	// NoMediaTimeout is how long a call lasts after the media of all members has stopped (no_media.go); 0: for ever.
+	// NoMediaTimeout is how long a call lasts while all members report that they have no media (no_media.go); 0: for ever.
 	NoMediaTimeout time.Duration
 }
 

@@ -5438,7 +5438,7 @@ type EndedCall struct {
 	Media string `protobuf:"bytes,7,opt,name=media,proto3" json:"media,omitempty"`
 	// The call has reached its time limit.
 	TimeLimit bool `protobuf:"varint,8,opt,name=time_limit,json=timeLimit,proto3" json:"time_limit,omitempty"`
-	// The nodes have ended the call, because the media of all members had stopped for --no-media-timeout.
+	// The nodes have ended the call, because no member had media for --no-media-timeout.
 	NoMedia       bool `protobuf:"varint,9,opt,name=no_media,json=noMedia,proto3" json:"no_media,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

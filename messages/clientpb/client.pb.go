@@ -5185,7 +5185,7 @@ type CallEnd struct {
 	TimeLimit bool `protobuf:"varint,6,opt,name=time_limit,json=timeLimit,proto3" json:"time_limit,omitempty"`
 	// In a LegView: the user has waited alone for somebody who rang, and nobody came.
 	NobodyCame bool `protobuf:"varint,7,opt,name=nobody_came,json=nobodyCame,proto3" json:"nobody_came,omitempty"`
-	// In a LegView, with HUNG_UP by the back end: the media of all members had stopped for the node's no-media timeout.
+	// In a LegView, with HUNG_UP by the back end: no member had media for the node's no-media timeout.
 	NoMedia       bool `protobuf:"varint,8,opt,name=no_media,json=noMedia,proto3" json:"no_media,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -7409,7 +7409,7 @@ type LegEnd struct {
 	TalkUs int64  `protobuf:"varint,4,opt,name=talk_us,json=talkUs,proto3" json:"talk_us,omitempty"`
 	// The call has reached its time limit.
 	TimeLimit bool `protobuf:"varint,5,opt,name=time_limit,json=timeLimit,proto3" json:"time_limit,omitempty"`
-	// The media of all members had stopped for the no-media timeout.
+	// No member had media for the no-media timeout.
 	NoMedia       bool `protobuf:"varint,6,opt,name=no_media,json=noMedia,proto3" json:"no_media,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -8350,7 +8350,7 @@ type CallSeat struct {
 	Quality []byte `protobuf:"bytes,23,opt,name=quality,proto3" json:"quality,omitempty"`
 	// As in the device's Leg.
 	MicrophoneSilence uint32 `protobuf:"varint,24,opt,name=microphone_silence,json=microphoneSilence,proto3" json:"microphone_silence,omitempty"`
-	// The media has stopped, and the app that has the seat now reports its media. An older node never sets this field.
+	// The app that has the seat now reports that it has no media. An older node sets this field only after a stop.
 	ReportsStop   bool `protobuf:"varint,25,opt,name=reports_stop,json=reportsStop,proto3" json:"reports_stop,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

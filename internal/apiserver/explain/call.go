@@ -24,7 +24,7 @@ func AddEnded(r *apipb.CallReport, record *apipb.HistoryRecord) {
 	case c.GetTimeLimit():
 		text = "The call reached its time limit"
 	case c.GetNoMedia():
-		text = "The media of all members had stopped, so the nodes ended the call"
+		text = "No member had media, so the nodes ended the call"
 	case c.GetReason() == clientpb.CallEndReason_CALL_END_REASON_LOGGED_OUT:
 		text = who + " was logged out"
 	case c.GetReason() == clientpb.CallEndReason_CALL_END_REASON_LOST:

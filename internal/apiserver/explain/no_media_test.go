@@ -13,7 +13,7 @@ func TestACallThatHasLostItsMedia(t *testing.T) {
 		Call:          &apipb.EndedCall{TalkMs: 1_500_000, Media: "connected", NoMedia: true},
 		CallerMediaMs: new(uint32(900_000)),
 	})
-	const want = "The media of all members had stopped, so the nodes ended the call after 25m0s. alice had media for 15m0s."
+	const want = "No member had media, so the nodes ended the call after 25m0s. alice had media for 15m0s."
 	if got := report.GetSteps()[0].GetText(); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -56,6 +56,28 @@ func TestACallInWhichNobodyCanTalkEnds(t *testing.T) {
 	})
 }
 
+func TestACallWhoseMediaNeverConnectsEnds(t *testing.T) {
+	t.Parallel()
+	const talk = " no-media=10m" + annTalksToBen + "700s ann hangs-up \n"
+	script(t, "media=blocked"+talk).wantNoMediaEnd(601, "ann", "ben")
+	script(t, "media=unreported"+talk).wantCallEnded("HUNG_UP 699 s")
+	const guestLeaves = "2s ann adds cat \n 3s cat answers ann \n 4s cat hangs-up"
+	script(t, "media=blocked"+talk+guestLeaves).wantNoMediaEnd(603, "ann", "ben")
+}
+
+// Cat's app looks the same if it talks to ben, and reports only the media of ann, who has left.
+func TestMediaThatNeverConnectsAfterATransferEndsNoCall(t *testing.T) {
+	t.Parallel()
+	p := script(t, "no-media=30s"+annTalksToBen+`
+		 10s ann transfers cat
+		 11s cat loses-media
+		 20s cat answers ann
+		100s ben hangs-up
+	`)
+	p.wantOnlyCallEnded("HUNG_UP")
+	p.wantLeg("ben", "1 s to 100 s")
+}
+
 const annAndBenLoseMedia = `
 	 0s ann dials ben
 	 1s ben answers ann
@@ -137,7 +159,7 @@ func TestAGapInTheMediaIsNotCounted(t *testing.T) {
 
 func TestTheTimeWithMediaOfOtherApps(t *testing.T) {
 	t.Parallel()
-	for media, want := range map[string]string{"unreported": "none of 20 s", "blocked": "0 s of 20 s"} {
+	for media, want := range map[string]string{"unreported": "none of 20 s", "blocked": "0 s of 5 s no_media"} {
 		script(t, "nodes=1 no-media=5s media="+media+annAndBenLoseMedia+"21s ann hangs-up").wantMediaTime("ann", want)
 	}
 }

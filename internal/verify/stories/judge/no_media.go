@@ -7,26 +7,46 @@ import (
 
 // This file checks that the no-media timeout ends a call in which nobody can talk, and no other call.
 
-// idle returns the times in which a connected app has certainly reported stopped media, and no hold.
+// idle returns the times in which a connected app has certainly reported that it has no media, and no hold.
 func (c *Chronicle) idle(l *Leg) spans {
-	heard := c.heard(l)
-	if len(heard) == 0 {
+	if !c.ReportsMedia {
 		return nil
 	}
-	active := slices.Concat(heard, l.Holds)
+	active := slices.Concat(c.heard(l), l.Holds)
 	for _, a := range l.App.Absences {
 		if a.Silent { // the other nodes learn with their next routine question that the silence is over
 			a.To += idleTimeout
 		}
 		active = append(active, a.Span)
 	}
-	return spans{{heard[0].From, min(l.until(), c.End)}}.without(active)
+	return spans{{l.From, min(l.until(), c.End)}}.without(active)
 }
 
-// stoppedByDeparture returns the times without media that have begun when another member may have left.
+// firstMedia returns when the media of a leg's user has first connected in its call, or Never.
+func (c *Chronicle) firstMedia(l *Leg) Time {
+	first := Never
+	for _, f := range c.Flows { // even media that has lasted for no time was reported
+		if slices.ContainsFunc(f.Legs[:], func(own *Leg) bool { return own.user() == l.user() && own.Call == l.Call }) {
+			first = min(first, f.From)
+		}
+	}
+	return first
+}
+
+// stoppedByDeparture returns the times in which media has stopped, if that has begun when another member may have left.
 func (c *Chronicle) stoppedByDeparture(l *Leg) spans {
-	stopped := spans{{l.From, Never}}.without(c.heard(l))
+	stopped := spans{{l.From, Never}}.without(c.heard(l)).within(Span{c.firstMedia(l), Never})
 	return slices.DeleteFunc(stopped, func(s Span) bool { return !c.isNearDeparture(l, s.From) })
+}
+
+// idleByItself returns the idle times of a leg that no departure explains. Until the leg has had media, a departure that
+// has stopped another member's media explains them, too.
+func (c *Chronicle) idleByItself(l *Leg) spans {
+	explained := c.stoppedByDeparture(l)
+	for _, other := range c.othersOf(l) {
+		explained = append(explained, c.stoppedByDeparture(other).within(Span{0, c.firstMedia(l)})...)
+	}
+	return c.idle(l).without(explained)
 }
 
 func (c *Chronicle) isNearDeparture(l *Leg, at Time) bool {
@@ -46,7 +66,7 @@ func (c *Chronicle) mustCountAsNoMedia(call string) (all spans) {
 	for _, l := range c.legsIn(call) {
 		alive = append(alive, c.mayBeIn(l).without(c.idle(l))...)
 		for _, other := range c.othersOf(l) {
-			all = append(all, c.idle(l).without(c.stoppedByDeparture(l)).common(c.idle(other))...)
+			all = append(all, c.idleByItself(l).common(c.idle(other))...)
 		}
 	}
 	return all.without(alive)
@@ -59,13 +79,7 @@ func (c *Chronicle) mayCountAsNoMedia(call string) spans {
 	}
 	var alive spans // as far as the nodes must have known
 	for _, l := range c.legsIn(call) {
-		firstMedia := Never
-		for _, f := range c.Flows { // even media that has lasted for no time was reported
-			if slices.ContainsFunc(f.Legs[:], func(own *Leg) bool { return own.user() == l.user() && own.Call == call }) {
-				firstMedia = min(firstMedia, f.From)
-			}
-		}
-		active := slices.Concat(c.heard(l), l.Holds, spans{{l.From, firstMedia}})
+		active := slices.Concat(c.heard(l), l.Holds)
 		alive = append(alive, active.within(l.span()).without(l.App.away())...)
 		for _, a := range l.App.Absences {
 			if a.Silent {

@@ -79,7 +79,7 @@ final class CallEnd {
   /// Whether the user has waited alone for somebody who rang, for example after a transfer, and nobody came.
   final bool nobodyCame;
 
-  /// Whether the server has ended the call, because the media of all members had stopped for its no-media timeout.
+  /// Whether the server has ended the call, because no member had media for its no-media timeout.
   final bool noMedia;
 
   @override

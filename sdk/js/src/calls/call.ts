@@ -151,7 +151,7 @@ export interface CallEnd {
   readonly timeLimit?: true;
   /** The user has waited alone for somebody who rang, for example after a transfer, and nobody came. */
   readonly nobodyCame?: true;
-  /** The media of all members had stopped for the server's `--no-media-timeout`. The reason is `HUNG_UP`. */
+  /** No member had media for the server's `--no-media-timeout`. The reason is `HUNG_UP`. */
   readonly noMedia?: true;
 }
 

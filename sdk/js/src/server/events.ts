@@ -99,7 +99,7 @@ export interface EventData {
   callee_media_ms?: number;
   /** The call has reached its time limit. */
   time_limit?: boolean;
-  /** The nodes have ended the call, because the media of all members had stopped for `--no-media-timeout`. */
+  /** The nodes have ended the call, because no member had media for `--no-media-timeout`. */
   no_media?: boolean;
   /** In `call_ended`: what these users' apps have reported about their media. */
   caller_quality?: QualityData;

@@ -1075,7 +1075,7 @@ export interface EndedCall {
   media?: string;
   /** The call has reached its time limit. */
   timeLimit?: boolean;
-  /** The nodes have ended the call, because the media of all members had stopped for --no-media-timeout. */
+  /** The nodes have ended the call, because no member had media for --no-media-timeout. */
   noMedia?: boolean;
 }
 

@@ -161,7 +161,7 @@ public struct Call: Identifiable, Hashable, @unchecked Sendable {
         public let isTimeLimit: Bool
         /// The user has waited alone for somebody who rang, for example after a transfer, and nobody came.
         public let nobodyCame: Bool
-        /// The server has ended the call, because the media of all members had stopped for its no-media timeout.
+        /// The server has ended the call, because no member had media for its no-media timeout.
         public let noMedia: Bool
     }
 

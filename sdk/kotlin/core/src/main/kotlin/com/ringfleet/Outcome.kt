@@ -71,7 +71,7 @@ public enum class FailureCode {
  * @property isMoved the call continues on another device of this user.
  * @property isTimeLimit the call has reached [Call.endsAtMs].
  * @property nobodyCame the user has waited alone for somebody who rang, for example after a transfer, and nobody came.
- * @property noMedia the server has ended the call, because the media of all members had stopped for too long.
+ * @property noMedia the server has ended the call, because no member had media for too long.
  */
 public data class CallEnd(
     val reason: Reason,
