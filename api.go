@@ -3,10 +3,9 @@ package ringfleet
 import (
 	"crypto/tls"
 	"errors"
-	"fmt"
 	"net"
 
-	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb/apipbconnect"
 )
 
@@ -60,18 +59,19 @@ type APIConfig struct {
 	// Listener, if set, is used instead of listening on Address. The node closes it.
 	Listener net.Listener
 	// TokensFile is a file with the API tokens. Each line has a name, the scopes (read, call, admin), and the token or its
-	// hash. Without the file no token is needed, and Address must be a loopback address.
+	// hash. A production node needs the file for Address and for [Node.APIHandler], but not for [Node.API].
 	TokensFile string
 	// ClientTLS, if set, enables TLS at Address.
 	ClientTLS *TLS
 	// TLS, if set, is used instead of ClientTLS, for certificates that are not in files. The node sets its NextProtos.
 	TLS *tls.Config
-	// Deprecated: use ClientTLS.
-	CertFile, KeyFile string
 	// Rate is the limit of requests per second for each token. The default is 100.
 	Rate float64
-	// MaxOutcomes is the same setting as Config.MaxOutcomes.
-	MaxOutcomes int
+	// CallerLimits limit the calls that the API places as one user. These calls do not count toward that user's limits.
+	// The defaults are a SendRate of 100, a SendBurst of 1,000 and a MaxOutgoing of 1,000. A field of Config.UserLimits
+	// replaces its default here if it is higher, or if it was lowered. There is no default PairRate, and MaxIncoming is
+	// not used.
+	CallerLimits invitation.Limits
 }
 
 // check returns the errors in c.
@@ -79,34 +79,27 @@ func (c *APIConfig) check() error {
 	if c == nil {
 		return nil
 	}
-	var errs []error
-	address := c.Address
-	if c.Listener != nil {
-		address = c.Listener.Addr().String()
+	var m mistakes
+	limits := c.CallerLimits
+	m.want(c.Rate >= 0, "API.Rate is %v: want 0 (the default) or more", c.Rate)
+	m.want(limits.SendRate >= 0, "API.CallerLimits.SendRate is %v: want 0 (the default) or more", limits.SendRate)
+	m.want(limits.SendBurst >= 0, "API.CallerLimits.SendBurst is %d: want 0 (the default) or more", limits.SendBurst)
+	m.want(limits.MaxOutgoing >= 0, "API.CallerLimits.MaxOutgoing is %d: want 0 (the default) or more", limits.MaxOutgoing)
+	if c.ClientTLS != nil {
+		m = append(m, c.ClientTLS.checkServer("API.ClientTLS"))
 	}
-	if c.TokensFile == "" && address != "" {
-		if err := auth.CheckLoopback(address); err != nil {
-			errs = append(errs, fmt.Errorf("ringfleet: API.Address without API.TokensFile: %w", err))
-		}
-	}
-	if c.Rate < 0 || c.MaxOutcomes < 0 {
-		errs = append(errs, errors.New("ringfleet: API.Rate and API.MaxOutcomes: want 0 (the default) or more"))
-	}
-	if files := c.clientTLS(); files != nil {
-		if c.ClientTLS != nil && (c.CertFile != "" || c.KeyFile != "") &&
-			(c.ClientTLS.Cert != c.CertFile || c.ClientTLS.Key != c.KeyFile) {
-			errs = append(errs,
-				errors.New("ringfleet: API.ClientTLS and API.CertFile, API.KeyFile are set differently: set only ClientTLS"))
-		}
-		errs = append(errs, files.checkServer("API.ClientTLS"))
-	}
-	return errors.Join(errs...)
+	return errors.Join(m...)
 }
 
-// clientTLS returns the files of the certificate, nil for none.
-func (c *APIConfig) clientTLS() *TLS {
-	if c.ClientTLS == nil && (c.CertFile != "" || c.KeyFile != "") {
-		return &TLS{Cert: c.CertFile, Key: c.KeyFile}
+// address returns the host:port that the API listens on, or "".
+func (c *APIConfig) address() string {
+	if c.Listener != nil {
+		return c.Listener.Addr().String()
 	}
-	return c.ClientTLS
+	return c.Address
+}
+
+// isUnencrypted reports whether tokens would cross a network without TLS. c may be nil.
+func (c *APIConfig) isUnencrypted() bool {
+	return c != nil && c.ClientTLS == nil && c.TLS == nil && isExposed(c.address())
 }

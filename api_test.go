@@ -2,8 +2,6 @@ package ringfleet_test
 
 import (
 	"context"
-	"fmt"
-	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -101,17 +99,4 @@ func TestErrorsOfTheAPIInProcess(t *testing.T) {
 			pass(time.Minute)
 		})
 	}
-}
-
-func TestAnAPIWithoutTokensWarnsOfOtherMachines(t *testing.T) {
-	log := new(testnode.Log)
-	config := ringfleet.Config{API: new(ringfleet.APIConfig), Logger: slog.New(slog.NewTextHandler(log, nil))}
-	embedded(t, config, func(t *testing.T, node *ringfleet.Node) {
-		for warnings, host := range []string{"127.0.0.1", "192.0.2.1"} {
-			status := getUser(t, node, fmt.Sprint(host, ":1"))
-			if status != http.StatusOK || strings.Count(log.String(), "APIHandler has no tokens") != warnings {
-				t.Errorf("a request from %s has got %d, and the log is:\n%s", host, status, log)
-			}
-		}
-	})
 }

@@ -14,7 +14,6 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
-	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -180,7 +179,7 @@ func TestFaultsOfTheProgramAreContained(t *testing.T) {
 }
 
 func TestAttachRefuses(t *testing.T) {
-	embedded(t, ringfleet.Config{Gateway: gateway.Config{MaxConnections: 1}}, func(t *testing.T, node *ringfleet.Node) {
+	embedded(t, ringfleet.Config{MaxConnections: 1}, func(t *testing.T, node *ringfleet.Node) {
 		for want, who := range map[string]*auth.Identity{"no Expires": {User: "ann"}, "invalid User": as("").Identity} {
 			_, err := testnode.Attach(node, ringfleet.AttachOptions{Identity: who})
 			if !strings.Contains(fmt.Sprint(err), want) {

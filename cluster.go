@@ -25,8 +25,8 @@ type Link interface {
 	Close()
 }
 
-// ClusterConfig makes a node a member of a cluster, in which a device may connect to any node. With the zero value the
-// node starts a cluster that only other nodes of this machine can join.
+// ClusterConfig makes a node a member of a cluster, in which a device may connect to any node. With the zero value a
+// development node starts a cluster that only other nodes of this machine can join.
 type ClusterConfig struct {
 	// Name is the name of the cluster. Nodes of a cluster with another name are rejected. The default is "ringfleet".
 	Name string
@@ -46,8 +46,8 @@ type ClusterConfig struct {
 	// listens on all interfaces, the default is the first of these that exists: this machine's address on the route to an
 	// address in Join, a private address, or the address on the default route.
 	GossipAdvertise string
-	// GossipKeys encrypt the gossip: 16, 24 or 32 bytes each. The first one encrypts, all of them decrypt. The default is
-	// none. See [Node.SetGossipKeys].
+	// GossipKeys encrypt the gossip: 16, 24 or 32 bytes each. The first one encrypts, all of them decrypt. Only a
+	// development node on loopback can do without them. See [Node.SetGossipKeys].
 	GossipKeys [][]byte
 	// Gossip has further settings of the gossip, for tests.
 	Gossip GossipConfig
@@ -57,17 +57,18 @@ type ClusterConfig struct {
 	// PeerAdvertise is the host:port at which other members reach PeerAddress. The default is PeerAddress or, if that has
 	// no host, the host of GossipAdvertise.
 	PeerAdvertise string
-	// TLS encrypts the messages between members, and authenticates members by their certificates. The default is none: any
-	// node that reaches the gossip and the peer address can join.
+	// TLS encrypts the messages between members, and authenticates members by their certificates. A node needs it
+	// if other machines can reach PeerAddress.
 	TLS *TLS
-	// Deprecated: use TLS.
-	PeerTLS *link.TLS
+	// Insecure lets the node start without GossipKeys and TLS, on a network that only the members can reach.
+	Insecure bool
 	// ClientAdvertise is the address for clients in /status. The default is the address in Config.ClientAddress, with the
 	// port that was bound.
 	ClientAdvertise string
 	// JoinTimeout is how long the node waits for an answer from the addresses in Join. After that it serves alone, and
 	// joins them as soon as they answer. It waits at most 10 s if Join leads only to the node itself. If another node has
 	// the same name, the node waits up to JoinTimeout for that node to stop, but at most a minute. The default is 5 s.
+	// If Join has a DNS name it is a minute, because an answer that lacks the other nodes may stay in a cache for 30 s.
 	JoinTimeout time.Duration
 	// NoBalance disables balancing. By default a node with more than its share of connections moves idle devices to other
 	// nodes.
@@ -86,14 +87,6 @@ type ClusterConfig struct {
 
 // GossipConfig has settings of the gossip for tests.
 type GossipConfig struct {
-	// Deprecated: use ClusterConfig.GossipAddress.
-	Address string
-	// Deprecated: use ClusterConfig.GossipAdvertise.
-	Advertise string
-	// Deprecated: use ClusterConfig.Join.
-	Join []string
-	// Deprecated: use ClusterConfig.GossipKeys.
-	Keys [][]byte
 	// Timing of the gossip.
 	Timing membership.Timing
 	// Network carries the gossip in memory, for nodes of one process. The default is none. With a Network the default of
@@ -106,24 +99,8 @@ const (
 	defaultGossipAddress = "127.0.0.1:7946"
 	anyGossipAddress     = "127.0.0.1:0"
 	defaultJoinTimeout   = 5 * time.Second
+	joinTimeoutWithDNS   = time.Minute
 )
-
-// resolve does for a ClusterConfig what [Config.resolve] does for a Config.
-func (c ClusterConfig) resolve() (ClusterConfig, error) {
-	err := errors.Join(
-		same("Cluster.Join", &c.Join, "Cluster.Gossip.Join", &c.Gossip.Join),
-		same("Cluster.GossipAddress", &c.GossipAddress, "Cluster.Gossip.Address", &c.Gossip.Address),
-		same("Cluster.GossipAdvertise", &c.GossipAdvertise, "Cluster.Gossip.Advertise", &c.Gossip.Advertise),
-		same("Cluster.GossipKeys", &c.GossipKeys, "Cluster.Gossip.Keys", &c.Gossip.Keys),
-	)
-	if c.TLS != nil && c.PeerTLS != nil {
-		err = errors.Join(err, errors.New("ringfleet: Cluster.TLS and Cluster.PeerTLS are both set: set only TLS"))
-	}
-	if c.TLS != nil {
-		c.PeerTLS = c.TLS.link()
-	}
-	return c, err
-}
 
 func (c ClusterConfig) withDefaults() ClusterConfig {
 	if c.Name == "" {
@@ -136,10 +113,16 @@ func (c ClusterConfig) withDefaults() ClusterConfig {
 		c.GossipAddress = anyGossipAddress
 	}
 	c.GossipAddress = cmp.Or(c.GossipAddress, defaultGossipAddress)
-	if c.JoinTimeout == 0 {
-		c.JoinTimeout = defaultJoinTimeout
+	if slices.ContainsFunc(c.Join, membership.NeedsDNS) {
+		c.JoinTimeout = cmp.Or(c.JoinTimeout, joinTimeoutWithDNS)
 	}
+	c.JoinTimeout = cmp.Or(c.JoinTimeout, defaultJoinTimeout)
 	return c
+}
+
+// gossipsOnSockets reports whether other processes can reach the node's gossip.
+func (c *ClusterConfig) gossipsOnSockets() bool {
+	return len(c.Members) == 0 && c.Gossip.Network == nil
 }
 
 // check returns the errors in c for the node called name.
@@ -167,16 +150,19 @@ func (c *ClusterConfig) check(name string) error {
 	return errors.Join(errs...)
 }
 
-// peers translates c into the cluster settings of the node called name. boot identifies this start of the node.
+// peers translates c, which has its defaults, into the cluster settings of the node called name. boot identifies this
+// start of the node.
 func (c ClusterConfig) peers(name string, boot uint64) *peers.Cluster {
-	c = c.withDefaults()
+	stream := link.StreamConfig{Cluster: c.Name, Node: name, Boot: boot, Listen: c.PeerAddress}
+	if c.TLS != nil {
+		stream.TLS = c.TLS.link()
+	}
 	return &peers.Cluster{
 		Gossip: membership.Config{
 			Cluster: c.Name, Namespace: c.Namespace, Name: name, Boot: boot, Bind: c.GossipAddress, Advertise: c.GossipAdvertise,
 			Peer: c.PeerAdvertise, Gateway: c.ClientAdvertise, Build: c.Build, Seeds: c.Join, Keys: c.GossipKeys,
 			Timing: c.Gossip.Timing, Network: c.Gossip.Network, Zone: c.Zone,
 		},
-		Members: c.Members, Link: c.Link, JoinTimeout: c.JoinTimeout,
-		Stream: link.StreamConfig{Cluster: c.Name, Node: name, Boot: boot, Listen: c.PeerAddress, TLS: c.PeerTLS},
+		Members: c.Members, Link: c.Link, JoinTimeout: c.JoinTimeout, Stream: stream,
 	}
 }

@@ -1,11 +1,8 @@
 package ringfleet
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
-	"errors"
-	"fmt"
 	"log/slog"
 	"net/netip"
 	"time"
@@ -18,16 +15,18 @@ import (
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/ice"
-	"github.com/ringfleet/ringfleet/internal/telemetry/logsample"
-	"github.com/ringfleet/ringfleet/internal/telemetry/observe"
-	"github.com/ringfleet/ringfleet/internal/tokenfile"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/session"
 	"github.com/ringfleet/ringfleet/push"
 	"github.com/ringfleet/ringfleet/store"
 )
 
+// Off turns a limit or a feature off, in the fields of [Config] that say so. Zero always means the default.
+const Off = -1
+
 // Config configures a node. Each zero field has a default, except Authenticator.
+//
+// A node with [auth.Development] needs nothing else. Every other node is a production node, and does not start with
+// settings that lose calls or records in a restart, or that let strangers in. [Config.Check] then says what to set.
 type Config struct {
 	// Name identifies the node: unique in its cluster, and the same after a restart. The default is "node".
 	Name string
@@ -52,9 +51,9 @@ type Config struct {
 	// AllowUndecided lets a call ring if MayInvite or Decide fails or is too late. By default the caller receives
 	// UNAVAILABLE.
 	AllowUndecided bool
-	// MultiDevice allows a user several devices: all of them ring, and the first one to accept gets the call. By default a
-	// new login logs the user's other device out.
-	MultiDevice bool
+	// SingleDevice makes a new login log the user's other device out, which also ends that device's call. By default all
+	// devices of a user ring, and the first one to accept gets the call. All nodes of a cluster need the same value.
+	SingleDevice bool
 	// Timers are the defaults for invitations. A timer that is zero takes its value from [invitation.DefaultTimers].
 	Timers invitation.Timers
 	// CallGrace is how long an answered call waits for a disconnected device before it ends as lost: 1 s to 10 min. The
@@ -62,12 +61,13 @@ type Config struct {
 	CallGrace time.Duration
 	// NoMediaTimeout ends a call if all its members are connected, and have reported stopped media for this long: 1 s to
 	// 24 h. A member who holds, is away or does not report the media keeps the call alive, and so does a guest who
-	// rings. The default is 0, which ends no call. Give all nodes of a cluster the same value, because the
+	// rings. The default is 10 minutes, and [Off] ends no call. Give all nodes of a cluster the same value, because the
 	// shortest one applies.
 	NoMediaTimeout time.Duration
 	// TicketKeys sign the tickets with which devices prove their calls to another node, or after a restart: 16 bytes or
 	// more each. The first one signs, and all are accepted. All nodes of a cluster need the same keys. By default they
-	// are derived from Cluster.GossipKeys, or else from the key of Events.Links; without those the key is random.
+	// are derived from Cluster.GossipKeys, or else from the key of Events.Links. Without those, a node that runs alone
+	// makes a key, and keeps it in the file ringfleet.ticket-key in SpoolDir. A development node has a fixed key.
 	TicketKeys [][]byte
 	// PeerMessages lets users send each other texts without a call, if one of them may invite the other. By default only
 	// the two sides of a call can exchange texts.
@@ -104,10 +104,13 @@ type Config struct {
 	// 443. first has the bytes that the node has already read. Set it to the method ServeTLS of a relay.Server. It needs
 	// ClientAddress and ClientTLS, and must not block.
 	ServeTURN func(conn *tls.Conn, first []byte)
-	// TrustedProxies are the addresses of proxies in front of the node. The client's address is read from their header
-	// X-Forwarded-For. Without this setting all clients behind a proxy share its address, and therefore share the
+	// TrustedProxies are the addresses of proxies in front of the node. The client's address is read from their
+	// ProxyHeader. Without this setting all clients behind a proxy share its address, and therefore share the
 	// per-address limits.
 	TrustedProxies []netip.Prefix
+	// ProxyHeader is the header in which TrustedProxies send the client's address: "X-Forwarded-For", which is the
+	// default, or "Forwarded".
+	ProxyHeader string
 	// Origins are the origins of web pages that may connect, like "https://app.example.com" or "https://*.example.com";
 	// "*" allows all. Pages of the node's own host, and programs other than browsers, need no entry.
 	Origins []string
@@ -124,11 +127,15 @@ type Config struct {
 	Events events.Config
 	// Store keeps push registrations, do-not-disturb and history across restarts; see package [store]. All nodes of a
 	// cluster need the same database. Only a call with [invitation.Places] waits for it, and the node does not close
-	// it. The default is none.
+	// it. A production node needs either Store or NoStore.
 	Store *store.Store
-	// HistoryRetention enables the history of calls in Store, and is how long a call stays there: a minute or more. All
-	// nodes of a cluster need the same value. The default, 0, is no history. If the store remembers a longer retention,
-	// older calls are hidden at once, and deleted after a day.
+	// NoStore lets a production node run without Store. A restart of all nodes then loses do-not-disturb, missed calls,
+	// the back end's logouts, and the events that wait for a receiver.
+	NoStore bool
+	// HistoryRetention is how long a call stays in the history in Store: a minute or more, or [Off] for no history. All
+	// nodes of a cluster need the same value. If the store remembers a longer retention, older calls are hidden at once,
+	// and deleted after a day. The default is 30 days. If the store was used with another retention, a node with the
+	// default records its calls, deletes no record, and warns.
 	HistoryRetention time.Duration
 	// HistoryConfirm applies a lower HistoryRetention, Events.MaxAge or Events.Backlog at once, or takes over the store
 	// of another cluster or deployment. It names the change as the node's warning does, such as "ringfleet:30d". Commas
@@ -136,7 +143,8 @@ type Config struct {
 	HistoryConfirm string
 	// DeploymentID tells this deployment from others, such as production from staging. A new Store remembers it together
 	// with HistoryOwner, and then rejects nodes with other values. It has up to 64 letters, digits, dots, hyphens and
-	// underscores, and is not secret. All nodes of a cluster need the same value. The default is none.
+	// underscores, and is not secret. All nodes of a cluster need the same value. For SQLite the node makes an id, and
+	// keeps it in a file beside the database. A production node on PostgreSQL needs this field.
 	DeploymentID string
 	// HistoryOwner is the name by which the store tells this deployment from others. The default is the name of Cluster
 	// with its namespace, or "ringfleet" for a single node.
@@ -159,16 +167,19 @@ type Config struct {
 	// the node does not listen. In that case, mount [Node.AdminHandler].
 	AdminAddress string
 	// AdminTokenFile is a file with the tokens for the admin address. All paths except /healthz and /readyz need a token;
-	// docs/operators/security.md has the file's format. The node reads it again after a change. The default, "", is no
-	// tokens: anybody who reaches the address can use it, but profiles are not served.
+	// docs/operators/security.md has the file's format. The node reads it again after a change. Without tokens the node
+	// answers only this machine and serves no profiles. A production node then shows only its metrics and its status.
 	AdminTokenFile string
+	// InsecureAdmin lets everybody who reaches the admin address see the cluster and change its members, if there is no
+	// AdminTokenFile. It is for a private network, or for a handler behind your own login.
+	InsecureAdmin bool
 	// AdminOpenMetrics serves /metrics without a token.
 	AdminOpenMetrics bool
 	// AdminNoPage disables the operators' page at / of the admin address.
 	AdminNoPage bool
 	// Logger receives records for operators. Repeated warnings and errors are sampled; "repeated" counts the dropped ones.
-	// User ids are logged at level debug only, except in the record of each API request; content is never logged. By
-	// default the records are discarded.
+	// User ids are logged at level debug only, except in the record of each API request; content is never logged. The
+	// default is [slog.Default].
 	Logger *slog.Logger
 	// Metrics, if set, is a further registry for the node's metrics, until Shutdown. For several nodes of one process wrap
 	// it: prometheus.WrapRegistererWith(prometheus.Labels{"node": "a"}, registerer).
@@ -178,14 +189,37 @@ type Config struct {
 	// Trace exports traces of some invitations. The default is none.
 	Trace TraceConfig
 
-	// Gateway has further settings of connections. A setting that Config has too, like Authenticator, may be set in either
-	// place; different values are an error. The node sets Node, Logger, WallClock, Scheduler and FirstConnection.
-	//
-	// The command ringfleet has stricter defaults: a LoginRatePerUser of 2, and a DrainTime of 3 s.
-	Gateway gateway.Config
-	// Session has the limits of devices and invitations; the limits of logins and queries are in Gateway. Its Policy and
-	// Timers are the same settings as MultiDevice and Timers.
-	Session session.Config
+	// UserLimits are the limits of each user who has no limits of their own; docs/backends/limits.md explains them. Each
+	// node counts by itself. The defaults are a MaxOutgoing of 128, a MaxIncoming of 64, a SendRate of 10, a SendBurst of
+	// 20, and a PairRate of 10. PairRate may be [Off].
+	UserLimits invitation.Limits
+	// MaxIncomingPerCaller limits a user's incoming invitations from one caller, so that no stranger uses up MaxIncoming.
+	// MaxDevices limits the devices of a user. The default of each is 8.
+	MaxIncomingPerCaller int
+	MaxDevices           int
+	// MaxConnections limits the node's sockets. The default is the limit of open files minus 512, at most 1,000,000.
+	MaxConnections int
+	// MaxConnectionsPerAddress and LoginRatePerAddress limit the sockets and the logins per second of one IPv4 address or
+	// IPv6 /64. The default is no limit, because all clients behind a proxy or a NAT share an address.
+	MaxConnectionsPerAddress int
+	LoginRatePerAddress      int
+	// LoginRate limits the node's logins per second. The default is 5,000.
+	LoginRate int
+	// LoginRatePerUser limits the logins per second of one user, with a burst of ten times that. The default is 2, and
+	// [Off] is no limit.
+	LoginRatePerUser int
+	// PresenceRate limits a user's queries per second for presence, missed calls and do-not-disturb, with a burst of ten
+	// times that. The default is 2. With [Off] nobody can query presence, and the other queries have the default rate.
+	PresenceRate int
+	// LoginTimeout is how long a new connection has for its login. The default is 10 s.
+	LoginTimeout time.Duration
+	// PingInterval is the time between pings, which keep connections open through proxies. IdleTimeout is the silence
+	// after which a connection is closed. The defaults are 25 s and 60 s.
+	PingInterval time.Duration
+	IdleTimeout  time.Duration
+	// MaxQueueDelay is the delay in the node's queues above which it answers new calls with UNAVAILABLE. The default is
+	// 100 ms, and [Off] rejects no call.
+	MaxQueueDelay time.Duration
 	// MaxSessions and MaxInvitations bound the connected devices and the live invitations of the node. Above these limits,
 	// requests are answered with UNAVAILABLE. The default of each is 8,388,608.
 	MaxSessions    int
@@ -197,6 +231,8 @@ type Config struct {
 	// WallClock returns the time for clients and for the timestamps of logins and events. No deadline depends on it. The
 	// default is time.Now.
 	WallClock func() time.Time
+
+	tune []func(*gateway.Config) // see package internal/node/tuning
 }
 
 // TraceConfig exports OpenTelemetry traces of some invitations. Each node that is involved in an invitation exports its
@@ -213,11 +249,6 @@ type TraceConfig struct {
 	Ratio float64
 }
 
-const (
-	defaultTraceRatio = 0.01
-	minTicketKey      = 16 // bytes
-)
-
 // Outcome is the outcome of an invitation, for [Config.OnOutcome].
 type Outcome struct {
 	ID           invitation.ID
@@ -231,106 +262,4 @@ type Outcome struct {
 	LocalCode    invitation.LocalError // the caller's error code
 	Reason       invitation.Reason
 	Duration     time.Duration // from the send to the outcome
-}
-
-func (c Config) withDefaults() Config {
-	if c.Name == "" {
-		c.Name = "node"
-	}
-	if c.Logger == nil {
-		c.Logger = slog.New(slog.DiscardHandler)
-	}
-	c.Logger = logsample.Sampled(c.Logger)
-	if c.WallClock == nil {
-		c.WallClock = time.Now
-	}
-	c.Session, c.CallGrace = c.Session.WithDefaults(), cmp.Or(c.CallGrace, invitation.DefaultCallGrace)
-	c.Gateway.WallClock = c.WallClock
-	c.Gateway.Node, c.Gateway.Timers, c.Gateway.Logger = c.Name, c.Session.Timers, c.Logger
-	c.Gateway = c.Gateway.WithDefaults()
-	return c
-}
-
-// Check returns the errors of the configuration, joined; nil if there are none. [Start] calls it.
-func (c Config) Check() error {
-	c, ambiguous := c.resolve()
-	c = c.withDefaults()
-	s := c.Session
-	if !s.Timers.InBounds() {
-		c.Gateway.Timers = invitation.DefaultTimers // the errors below name the timers
-	}
-	errs := []error{ambiguous, c.Gateway.Check(), c.Cluster.check(c.Name), c.Events.Check(), c.API.check()}
-	errs = append(errs, c.checkStore(), c.checkPush(), c.LiveKit.settings().Check())
-	want := func(ok bool, format string, args ...any) {
-		if !ok {
-			errs = append(errs, fmt.Errorf("ringfleet: "+format, args...))
-		}
-	}
-	want(invitation.Device(c.Name).Valid(), "Name %q: want 1 to %d bytes of the characters of a user id", c.Name,
-		invitation.MaxDevice)
-	for _, t := range []struct {
-		name  string
-		value time.Duration
-	}{
-		{"NoResponse", s.Timers.NoResponse},
-		{"Expire", s.Timers.Expire},
-		{"AcceptWindow", s.Timers.AcceptWindow},
-		{"Grace", s.Timers.Grace},
-		{"Linger", s.Timers.Linger},
-	} {
-		want(t.value >= invitation.MinTimer && t.value <= invitation.MaxTimer,
-			"Session.Timers.%s is %v: want %v to %v", t.name, t.value, invitation.MinTimer, invitation.MaxTimer)
-	}
-	want(c.CallGrace >= invitation.MinTimer && c.CallGrace <= invitation.MaxTimer, "CallGrace is %v: want %v to %v",
-		c.CallGrace, invitation.MinTimer, invitation.MaxTimer)
-	if d := c.NoMediaTimeout; d != 0 {
-		want(d >= time.Second && d <= 24*time.Hour, "NoMediaTimeout is %v: want 1s to 24h, or 0 for none", d)
-	}
-	for i, key := range c.TicketKeys {
-		want(len(key) >= minTicketKey, "TicketKeys[%d] has %d bytes: want %d or more", i, len(key), minTicketKey)
-	}
-	if _, development := c.Authenticator.(auth.Development); c.DemoPage {
-		want(development, "DemoPage is for nodes with auth.Development only: its phones log in without tokens")
-	}
-	if c.ServeTURN != nil {
-		want(c.ClientAddress != "" && c.ClientTLS != nil, "ServeTURN needs ClientAddress and ClientTLS")
-	}
-	want(s.Policy <= session.Multi, "Session.Policy is %d: want Single or Multi", s.Policy)
-	want(s.PairRate >= 0, "Session.PairRate is %d: want 0 (no limit) or more", s.PairRate)
-	want(s.API.SendRate >= 0, "Session.API.SendRate is %v: want 0 (the default) or more", s.API.SendRate)
-	want(s.API.SendBurst >= 0, "Session.API.SendBurst is %d: want 0 (the default) or more", s.API.SendBurst)
-	want(s.API.MaxOutgoing >= 0, "Session.API.MaxOutgoing is %d: want 0 (the default) or more", s.API.MaxOutgoing)
-	want(s.SendRate > 0, "Session.SendRate is %v: want more than 0", s.SendRate)
-	for _, n := range []struct {
-		name  string
-		value int
-	}{
-		{"Session.MaxDevices", s.MaxDevices},
-		{"Session.MaxOutgoing", s.MaxOutgoing},
-		{"Session.MaxIncoming", s.MaxIncoming},
-		{"Session.MaxPerCaller", s.MaxPerCaller},
-		{"Session.SendBurst", s.SendBurst},
-		{"Session.Remember", s.Remember},
-	} {
-		want(n.value > 0, "%s is %d: want 1 or more", n.name, n.value)
-	}
-	want(c.MaxSessions >= 0 && c.MaxInvitations >= 0, "MaxSessions and MaxInvitations: want 0 (the default) or more")
-	want(c.MaxOutcomes >= 0 || c.API == nil, "MaxOutcomes is %d, but the api needs outcomes: want 0 (the default) or more",
-		c.MaxOutcomes)
-	traces := c.tracing()
-	errs = append(errs, traces.Check())
-	if c.ClientTLS != nil {
-		errs = append(errs, c.ClientTLS.checkServer("ClientTLS"))
-	}
-	return errors.Join(errs...)
-}
-
-// CheckAdminTokens reads the file of admin tokens, if there is one, and returns its error. [Config.Check] does not read
-// it.
-func (c Config) CheckAdminTokens() error {
-	if c.AdminTokenFile == "" {
-		return nil
-	}
-	_, err := tokenfile.Open(tokenfile.Config{File: c.AdminTokenFile, Scopes: observe.Scopes, Logger: c.Logger})
-	return err
 }

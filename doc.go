@@ -4,7 +4,6 @@
 //
 //	node, err := ringfleet.Start(ringfleet.Config{
 //		Authenticator: auth.Development{}, // on loopback; in production auth.NewJWT, auth.HostOnly, or your own
-//		MultiDevice:   true,
 //	})
 //	...
 //	mux.Handle("/v1/connect", node.Handler()) // apps connect to your server
@@ -38,8 +37,7 @@
 // # Your back end
 //
 // [Node.API] places, lists and ends calls, for the users of the whole cluster. Config.Events sends each step of a call
-// to your code. With Config.Store and Config.HistoryRetention the nodes keep a history, and final events outlast all
-// nodes.
+// to your code. With Config.Store the nodes keep a history, and final events outlast all nodes.
 //
 // # Clusters
 //

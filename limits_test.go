@@ -53,18 +53,18 @@ func placed(t *testing.T, caller *client.Client, n int) (taken int) {
 }
 
 func TestThePairRate(t *testing.T) {
-	var config ringfleet.Config
-	config.Session.PairRate = 10
-	embedded(t, config, func(t *testing.T, node *ringfleet.Node) {
+	embedded(t, ringfleet.Config{}.WithDefaults(), func(t *testing.T, node *ringfleet.Node) {
 		rings := make(chan *client.RemoteInvitation, 200)
 		testnode.Dial(t, node, client.Options{
 			User: "ann", OnRemoteInvitation: func(r *client.RemoteInvitation) { rings <- r },
 		})
 		ring := func(caller, callee invitation.User) error { // each time with a new login
-			l := testnode.Dial(t, node, client.Options{User: caller}).NewLocalInvitation(callee)
+			device := testnode.Dial(t, node, client.Options{User: caller})
+			l := device.NewLocalInvitation(callee)
 			err := l.Send(t.Context())
 			pass(450 * time.Millisecond)
 			_ = l.Cancel(t.Context())
+			must(t, device.Close())
 			return err
 		}
 		for i := range 110 {
@@ -84,7 +84,7 @@ func TestThePairRate(t *testing.T) {
 
 func TestTheAPIHasItsOwnLimits(t *testing.T) {
 	config := ringfleet.Config{API: new(ringfleet.APIConfig)}
-	config.Session.API.MaxOutgoing = 200
+	config.API.CallerLimits.MaxOutgoing = 200
 	embedded(t, config, func(t *testing.T, node *ringfleet.Node) {
 		for i := range 201 {
 			send := &apipb.SendInvitationRequest{Caller: "taxi", Callee: fmt.Sprint("rider", i), Key: fmt.Sprint(i)}
@@ -127,8 +127,8 @@ func TestAUsersOwnLimits(t *testing.T) {
 func TestABotsLimitsCoverItsCallsAndAdds(t *testing.T) {
 	const callers, burst = 40, 30
 	var config ringfleet.Config
-	config.Session.MaxIncoming, config.Session.MaxOutgoing = 2, 2
-	config.Session.API.SendBurst, config.Session.API.MaxOutgoing = 1_000, 1_000
+	config.UserLimits.MaxIncoming, config.UserLimits.MaxOutgoing = 2, 2
+	config.API = &ringfleet.APIConfig{CallerLimits: invitation.Limits{SendBurst: 1_000, MaxOutgoing: 1_000}}
 	limits := invitation.Limits{MaxIncoming: callers, MaxOutgoing: callers, SendBurst: burst, SendRate: 0.001}
 	for at := range 2 {
 		synctest.Test(t, func(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"sync"
+	"testing"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -14,6 +15,7 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/node"
+	"github.com/ringfleet/ringfleet/internal/telemetry/logsample"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -26,14 +28,22 @@ type Node struct {
 
 var _ client.Carrier = (*Node)(nil)
 
-// Start starts a node. The error lists every mistake in the configuration, or names the address that the node cannot
-// listen on.
+// Start starts a node. The error lists every mistake in the configuration; see [Config.Check]. Otherwise it names the
+// address or the file that the node cannot use.
 func Start(config Config) (*Node, error) {
-	if err := config.Check(); err != nil {
+	config = config.WithDefaults()
+	err := config.check()
+	if !testing.Testing() { // a test's node need not outlast its process
+		err = errors.Join(err, config.checkRestart())
+	}
+	if err != nil {
 		return nil, err
 	}
-	config, _ = config.resolve() // Check has returned the error
-	config = config.withDefaults()
+	if config, err = config.withKeptValues(); err != nil {
+		return nil, err
+	}
+	config.warnOfOpenings()
+	config.Logger = logsample.Sampled(config.Logger)
 	running, err := node.Start(config.node())
 	if err != nil {
 		return nil, err
@@ -123,6 +133,7 @@ func (n *Node) Listener(l net.Listener) net.Listener { return n.node.Listener(l)
 func (n *Node) AdminHandler() http.Handler { return n.node.AdminHandler() }
 
 // APIHandler returns the handler of the API: gRPC, gRPC-Web, and HTTP with JSON. Without Config.API it answers 404.
+// Without API.TokensFile a production node rejects every request, and a development node answers only this machine.
 // gRPC needs a server with HTTP/2.
 func (n *Node) APIHandler() http.Handler { return n.node.APIHandler() }
 

@@ -147,7 +147,7 @@ func TestACallOfTheAPITakesAPlace(t *testing.T) {
 
 func TestACallThatNeverBeginsFreesItsPlace(t *testing.T) {
 	var config ringfleet.Config
-	config.Session.MaxPerCaller = 1 // the callee's limit, which is checked after the question
+	config.MaxIncomingPerCaller = 1 // the callee's limit, which is checked after the question
 	withPlaces(t, 2, config, func(t *testing.T, o *office) {
 		ann, bob := o.user(), o.user()
 		for range 2 {

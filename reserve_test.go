@@ -104,7 +104,7 @@ func TestABrandHasTwoCalls(t *testing.T) {
 
 func TestACallThatALimitRejectsFreesItsPlace(t *testing.T) {
 	var atCaller, atCallee ringfleet.Config
-	atCaller.Session.PairRate, atCallee.Session.MaxPerCaller = 1, 1
+	atCaller.UserLimits.PairRate, atCallee.MaxIncomingPerCaller = 1, 1
 	for unsent, config := range []ringfleet.Config{atCaller, atCallee} { // the caller's limits come before the question
 		withBrand(t, config, func(t *testing.T, b *brand, nodes []*ringfleet.Node) {
 			ann := testnode.Dial(t, nodes[0], client.Options{User: "ann"})

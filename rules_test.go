@@ -114,7 +114,7 @@ func TestTheHookGetsTheContextOfTheAPI(t *testing.T) {
 
 func TestAFloodOfRequestsDoesNotGetAroundTheHook(t *testing.T) {
 	config := ringfleet.Config{API: new(ringfleet.APIConfig)}
-	config.Gateway.AllowUndecided = true
+	config.AllowUndecided = true
 	config.MayInvite = func(context.Context, invitation.User, invitation.User) (bool, error) {
 		<-time.After(200 * time.Millisecond)
 		return false, nil

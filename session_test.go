@@ -97,7 +97,7 @@ func TestEndingASessionLeavesTheOtherSessionsAlone(t *testing.T) {
 
 func endTheLibrarysSession(t *testing.T, libraryOffline bool, asked int) {
 	t.Helper()
-	config := ringfleet.Config{Authenticator: auth.HostOnly{}, MultiDevice: true}
+	config := ringfleet.Config{Authenticator: auth.HostOnly{}}
 	nodes := testnode.StartCluster(t, link.NetworkOptions{}, config, "a", "b", "c")
 	phone := signIn(t, nodes[0], inSession("ann", "phone", time.Hour))
 	library := signIn(t, nodes[1], inSession("ann", "library", time.Hour))
@@ -145,7 +145,7 @@ func TestAMistakenRequestForOneSessionEndsNone(t *testing.T) {
 			`{"session": {"id": "s"}}`,
 			`{"unknown_to_this_node": {"user": "ann", "id": "other"}}`, // how an older node reads a correct request
 		} {
-			r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/ringfleet.api.v1.UserService/EndSession",
+			r := testnode.LocalRequest(t.Context(), http.MethodPost, "/ringfleet.api.v1.UserService/EndSession",
 				strings.NewReader(body))
 			r.Header.Set("Content-Type", "application/json")
 			w := httptest.NewRecorder()

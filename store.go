@@ -3,48 +3,68 @@ package ringfleet
 import (
 	"cmp"
 	"errors"
-	"fmt"
-	"net/netip"
+	"os"
 	"path"
+	"path/filepath"
 	"regexp"
 	"time"
 
 	"github.com/ringfleet/ringfleet/store"
 )
 
-// minRetention is the shortest retention that is accepted. A shorter one is probably a mistake in the unit.
-const minRetention = time.Minute
+const (
+	defaultRetention = 30 * 24 * time.Hour
+	// minRetention is the shortest retention that is accepted. A shorter one is probably a mistake in the unit.
+	minRetention = time.Minute
+)
 
-var deploymentID = regexp.MustCompile(`^[\w.-]{0,64}$`)
+var validDeploymentID = regexp.MustCompile(`^[\w.-]{0,64}$`)
 
 // checkStore returns the errors in the settings of the store.
 func (c Config) checkStore() error {
-	var errs []error
-	if !deploymentID.MatchString(c.DeploymentID) {
-		errs = append(errs,
-			errors.New("ringfleet: DeploymentID is invalid: want up to 64 letters, digits, dots, hyphens and underscores"))
+	var m mistakes
+	m.want(validDeploymentID.MatchString(c.DeploymentID),
+		"DeploymentID is invalid: want up to 64 letters, digits, dots, hyphens and underscores")
+	if r := c.HistoryRetention; r != 0 && r != Off {
+		m.want(r >= minRetention, "HistoryRetention is %v: want %v or more, or Off for no history", r, minRetention)
+		m.want(c.Store != nil, "HistoryRetention is set, but Store is not: history needs a database")
 	}
-	if c.HistoryRetention != 0 && c.HistoryRetention < minRetention {
-		errs = append(errs, fmt.Errorf("ringfleet: HistoryRetention is %v: want %v or more, or 0 for no history",
-			c.HistoryRetention, minRetention))
+	m.want(c.Store == nil || !c.NoStore, "Store and NoStore are both set: set only one of them")
+	if c.Store != nil && c.Store.Dialect() == store.SQLite {
+		m.want(!c.Cluster.mayHaveOtherMachines(), "Store is an SQLite file, which other machines cannot share, but the "+
+			"gossip address is not on loopback: use a postgres:// URL for a cluster, or turn the gossip off for one node")
 	}
-	if c.HistoryRetention > 0 && c.Store == nil {
-		errs = append(errs, errors.New("ringfleet: HistoryRetention is set, but Store is not: history needs a database"))
+	// The directory of an SQLite file is checked at the start, because systemd may create it only then.
+	if c.SpoolDir != "" && c.SpoolDir != filepath.Dir(c.storeFile()) {
+		m.want(isDirectory(c.SpoolDir), "SpoolDir: the directory %s does not exist", c.SpoolDir)
 	}
-	if c.Store != nil && c.Store.Dialect() == store.SQLite && c.Cluster.mayHaveOtherMachines() {
-		errs = append(errs, errors.New("ringfleet: Store is an SQLite file, which other machines cannot share, but the "+
-			"gossip address is not on loopback: use a postgres:// URL for a cluster, or turn the gossip off for one node"))
+	return errors.Join(m...)
+}
+
+func isDirectory(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir()
+}
+
+// storeFile returns the path of the store's SQLite file, or "" if there is none.
+func (c Config) storeFile() string {
+	if c.Store == nil || c.Store.Dialect() != store.SQLite || !filepath.IsAbs(c.Store.Name()) {
+		return ""
 	}
-	return errors.Join(errs...)
+	return c.Store.Name()
+}
+
+// retention returns how long the node keeps a call in the history, or 0 if it keeps no history.
+func (c Config) retention() time.Duration {
+	if c.Store == nil || c.HistoryRetention == Off {
+		return 0
+	}
+	return cmp.Or(c.HistoryRetention, defaultRetention)
 }
 
 // mayHaveOtherMachines reports whether nodes of other machines can join by gossip. c may be nil.
 func (c *ClusterConfig) mayHaveOtherMachines() bool {
-	if c == nil || c.Gossip.Network != nil {
-		return false
-	}
-	address, err := netip.ParseAddrPort(c.GossipAddress)
-	return err == nil && !address.Addr().IsLoopback()
+	return c != nil && c.gossipsOnSockets() && isExposed(c.GossipAddress)
 }
 
 // historyOwner returns the name by which the store knows the deployment.

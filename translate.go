@@ -1,85 +1,73 @@
 package ringfleet
 
 import (
-	"cmp"
-	"errors"
-	"fmt"
 	"reflect"
+	"slices"
 
 	"github.com/ringfleet/ringfleet/actors/homes"
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/ice"
 	"github.com/ringfleet/ringfleet/internal/node"
+	"github.com/ringfleet/ringfleet/internal/node/tuning"
 	"github.com/ringfleet/ringfleet/internal/telemetry/tracing"
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
-// resolve returns a copy of c in which each pair of equivalent fields has the same value. The error names the pairs
-// that were set to different values.
-func (c Config) resolve() (Config, error) {
-	if c.MultiDevice {
-		c.Session.Policy = session.Multi
+func init() {
+	tuning.Gateway = func(config any, change func(*gateway.Config)) {
+		if c, ok := config.(*Config); ok {
+			c.tune = append(slices.Clip(c.tune), change)
+		}
 	}
-	errs := []error{
-		same("Authenticator", &c.Authenticator, "Gateway.Authenticator", &c.Gateway.Authenticator),
-		same("MayInvite", &c.MayInvite, "Gateway.MayInvite", &c.Gateway.MayInvite),
-		same("Decide", &c.Decide, "Gateway.Decide", &c.Gateway.Decide),
-		same("HookTimeout", &c.HookTimeout, "Gateway.HookTimeout", &c.Gateway.HookTimeout),
-		same("AllowUndecided", &c.AllowUndecided, "Gateway.AllowUndecided", &c.Gateway.AllowUndecided),
-		same("MaySee", &c.MaySee, "Gateway.MaySee", &c.Gateway.MaySee),
-		same("Limits", &c.Limits, "Gateway.Limits", &c.Gateway.Limits),
-		same("OnConnection", &c.OnConnection, "Gateway.OnConnection", &c.Gateway.OnConnection),
-		same("Refresh", &c.Refresh, "Gateway.Refresh", &c.Gateway.Refresh),
-		same("PeerMessages", &c.PeerMessages, "Gateway.PeerMessages", &c.Gateway.PeerMessages),
-		same("Origins", &c.Origins, "Gateway.Origins", &c.Gateway.Origins),
-		same("Timers", &c.Timers, "Session.Timers", &c.Session.Timers),
-		c.resolveTURN(),
+}
+
+// gateway converts c, which has its defaults, for package gateway. It leaves out the settings that have a mistake.
+func (c Config) gateway() gateway.Config {
+	g := gateway.Config{
+		Node: c.Name, Timers: c.Timers, Logger: c.Logger, WallClock: c.WallClock,
+		Authenticator: c.Authenticator, Refresh: c.Refresh, OnConnection: c.OnConnection, Limits: c.Limits,
+		MayInvite: c.MayInvite, Decide: c.Decide, MaySee: c.MaySee, HookTimeout: c.HookTimeout,
+		AllowUndecided: c.AllowUndecided, PeerMessages: c.PeerMessages, Origins: c.Origins,
+		MaxConnections: c.MaxConnections, MaxPerAddress: c.MaxConnectionsPerAddress,
+		LoginRate: c.LoginRate, LoginRatePerAddress: c.LoginRatePerAddress, LoginRatePerUser: max(c.LoginRatePerUser, 0),
+		PresenceRate: c.PresenceRate, MaxDelay: c.MaxQueueDelay,
+		LoginTimeout: c.LoginTimeout, PingInterval: c.PingInterval, IdleTimeout: c.IdleTimeout,
+	}
+	g.FitTo(c.UserLimits)
+	if c.Cluster != nil {
+		g.DrainTime = drainSpread
+	}
+	if address, err := gateway.BehindProxies(c.TrustedProxies, c.ProxyHeader); err == nil {
+		g.ClientAddress = address
+	}
+	if servers, err := ice.New(c.TURN); err == nil && c.hasTURN() {
+		g.ICE = servers.Configuration
+		if c.TURN.Hook != nil {
+			g.FetchICE = servers.Fetch
+		}
+	}
+	for _, change := range c.tune {
+		change(&g)
+	}
+	return g.WithDefaults()
+}
+
+func (c Config) hasTURN() bool { return !reflect.ValueOf(c.TURN).IsZero() }
+
+// session converts c, which has its defaults, for package session.
+func (c Config) session() session.Config {
+	s := session.Config{
+		Policy: session.Multi, Timers: c.Timers, MaxDevices: c.MaxDevices, MaxPerCaller: c.MaxIncomingPerCaller,
+		MaxOutgoing: c.UserLimits.MaxOutgoing, MaxIncoming: c.UserLimits.MaxIncoming,
+		SendRate: c.UserLimits.SendRate, SendBurst: c.UserLimits.SendBurst, PairRate: max(c.UserLimits.PairRate, 0),
+	}
+	if c.SingleDevice {
+		s.Policy = session.Single
 	}
 	if c.API != nil {
-		api := *c.API // the caller's struct must not change
-		errs = append(errs, same("MaxOutcomes", &c.MaxOutcomes, "API.MaxOutcomes", &api.MaxOutcomes))
+		s.API = c.API.CallerLimits
 	}
-	if len(c.TrustedProxies) > 0 {
-		address, err := gateway.BehindProxies(c.TrustedProxies, gateway.XForwardedFor)
-		errs = append(errs, err, same("TrustedProxies", &address, "Gateway.ClientAddress", &c.Gateway.ClientAddress))
-	}
-	if c.Cluster != nil {
-		cluster, err := c.Cluster.resolve()
-		c.Cluster, errs = &cluster, append(errs, err)
-	}
-	return c, errors.Join(errs...)
-}
-
-// resolveTURN makes the gateway hand out the servers of c.TURN.
-func (c *Config) resolveTURN() error {
-	if reflect.ValueOf(c.TURN).IsZero() {
-		return nil
-	}
-	if c.Gateway.ICE != nil || c.Gateway.FetchICE != nil {
-		return errors.New("ringfleet: TURN and Gateway.ICE or Gateway.FetchICE are both set: set only TURN")
-	}
-	servers, err := ice.New(c.TURN)
-	if err != nil {
-		return fmt.Errorf("ringfleet: TURN: %w", err)
-	}
-	c.Gateway.ICE = servers.Configuration
-	if c.TURN.Hook != nil {
-		c.Gateway.FetchICE = servers.Fetch
-	}
-	return nil
-}
-
-// same sets two equivalent fields to the value of the one that is set.
-func same[T any](name string, value *T, otherName string, other *T) error {
-	switch {
-	case reflect.ValueOf(value).Elem().IsZero():
-		*value = *other
-	case reflect.ValueOf(other).Elem().IsZero():
-		*other = *value
-	case !reflect.DeepEqual(*value, *other):
-		return fmt.Errorf("ringfleet: %s and %s are set differently: set only %s", name, otherName, name)
-	}
-	return nil
+	return s.WithDefaults()
 }
 
 // node converts c, which has its defaults, for package node.
@@ -89,14 +77,16 @@ func (c Config) node() node.Config {
 		Name: c.Name, Boot: boot, ClientAddress: c.ClientAddress, ClientCert: c.ClientTLS.files(), DemoPage: c.DemoPage,
 		Admin: node.Admin{
 			Address: c.AdminAddress, TokensFile: c.AdminTokenFile, OpenMetrics: c.AdminOpenMetrics, NoPage: c.AdminNoPage,
+			Insecure: c.InsecureAdmin,
 		},
-		Gateway: c.Gateway, Session: c.Session, Events: c.Events, Trace: c.tracing(), Metrics: c.Metrics,
-		Collectors: c.Collectors, ServeTURN: c.ServeTURN,
+		Gateway: c.gateway(), Session: c.session(), Events: c.Events, Trace: c.tracing(), Metrics: c.Metrics,
+		Collectors: c.Collectors, ServeTURN: c.ServeTURN, Development: c.isDevelopment(),
 		MaxHomes: c.MaxSessions, MaxInvitations: c.MaxInvitations, MaxOutcomes: c.MaxOutcomes, Logger: c.Logger,
 		CallGrace: c.CallGrace, WallClock: c.WallClock, Status: func(s node.State) any { return statusOf(c.Name, s) },
 	}
-	out.NoMediaTimeout, out.PresenceActivity = c.NoMediaTimeout, c.PresenceActivity
-	out.Store, out.HistoryRetention, out.Push = c.Store, c.HistoryRetention, c.Push
+	out.NoMediaTimeout, out.PresenceActivity = max(c.NoMediaTimeout, 0), c.PresenceActivity
+	out.Store, out.Push = c.Store, c.Push
+	out.HistoryRetention, out.DefaultRetention = c.retention(), c.HistoryRetention == 0
 	out.HistoryOwner, out.HistoryConfirm = c.historyOwner(), c.HistoryConfirm
 	out.DeploymentID, out.SpoolDir = c.DeploymentID, c.SpoolDir
 	out.TicketKeys, out.LiveKit = c.TicketKeys, c.LiveKit.settings()
@@ -106,7 +96,7 @@ func (c Config) node() node.Config {
 	}
 	if a := c.API; a != nil {
 		out.API = &node.API{
-			Address: a.Address, Listener: a.Listener, TokensFile: a.TokensFile, Cert: a.clientTLS().files(), TLS: a.TLS,
+			Address: a.Address, Listener: a.Listener, TokensFile: a.TokensFile, Cert: a.ClientTLS.files(), TLS: a.TLS,
 			Rate: a.Rate,
 		}
 	}
@@ -118,7 +108,7 @@ func (c Config) node() node.Config {
 
 func (c Config) tracing() tracing.Config {
 	t := tracing.Config{
-		Exporter: c.Trace.Exporter, Ratio: cmp.Or(c.Trace.Ratio, defaultTraceRatio), Node: c.Name, Logger: c.Logger,
+		Exporter: c.Trace.Exporter, Ratio: c.Trace.Ratio, Node: c.Name, Logger: c.Logger,
 		Provider: c.Trace.TracerProvider, WallClock: c.WallClock,
 	}
 	if c.Cluster != nil {

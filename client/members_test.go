@@ -157,7 +157,7 @@ func TestSixteenSeats(t *testing.T) {
 
 func TestTwoMembersFillTheLastSeat(t *testing.T) {
 	var config ringfleet.Config
-	config.Gateway.MayInvite = func(context.Context, invitation.User, invitation.User) (bool, error) {
+	config.MayInvite = func(context.Context, invitation.User, invitation.User) (bool, error) {
 		time.Sleep(100 * time.Millisecond) // so that neither add sees the other
 		return true, nil
 	}
@@ -182,7 +182,7 @@ func TestTwoMembersFillTheLastSeat(t *testing.T) {
 func TestAnAppWithoutGroupsStaysOut(t *testing.T) {
 	for _, policy := range []session.Policy{session.Single, session.Multi} {
 		var config ringfleet.Config
-		config.Session.Policy = policy
+		config.SingleDevice = policy == session.Single
 		withExchange(t, config, func(x *exchange) {
 			carol := x.login(client.Options{User: "carol", Joinable: true})
 			a, b := x.connect(x.member("alice"), x.member("bob"))
@@ -206,7 +206,7 @@ func TestAnAppWithoutGroupsStaysOut(t *testing.T) {
 
 func TestAnOpenCall(t *testing.T) {
 	var config ringfleet.Config
-	config.Gateway.MayInvite = func(context.Context, invitation.User, invitation.User) (bool, error) {
+	config.MayInvite = func(context.Context, invitation.User, invitation.User) (bool, error) {
 		time.Sleep(100 * time.Millisecond) // so that dave has refused before the next user rings
 		return true, nil
 	}

@@ -138,7 +138,7 @@ func TestRefusedTokensSayWhy(t *testing.T) {
 func TestUsersOfDirectories(t *testing.T) {
 	key := tokens(t)
 	configure := func(c *gateway.Config) {
-		j, err := auth.NewJWT(auth.JWTConfig{Keys: []auth.Key{key}})
+		j, err := auth.NewJWT(auth.JWTConfig{Keys: []auth.Key{key}, Audience: "calls"})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -113,7 +113,7 @@ func tokens(t *testing.T) auth.Key {
 
 func token(t *testing.T, user string, in time.Duration) string {
 	t.Helper()
-	claims := jwt.MapClaims{"sub": user, "exp": time.Now().Add(in).Unix()}
+	claims := jwt.MapClaims{"aud": "ringfleet", "sub": user, "exp": time.Now().Add(in).Unix()}
 	text, err := jwt.NewWithClaims(jwt.SigningMethodHS256, claims).SignedString(secret)
 	if err != nil {
 		t.Fatal(err)

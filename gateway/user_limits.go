@@ -30,11 +30,26 @@ func burstFor(l *invitation.Limits) int {
 	return FramesPerCall * (l.MaxIncoming + max(l.MaxOutgoing, l.SendBurst))
 }
 
+// frameRateFor returns how many frames per second a device needs to use its limits.
+func frameRateFor(l *invitation.Limits) float64 {
+	return max(float64(l.MaxIncoming+l.MaxOutgoing)/2, FramesPerCall*l.SendRate)
+}
+
+// FitTo raises the limits of each connection, so that one device can use all of a user's limits.
+func (c *Config) FitTo(users invitation.Limits) {
+	const highest = 1 << 24 // keeps the products within an int of 32 bits
+	users = users.AtMost(invitation.Limits{MaxOutgoing: highest, MaxIncoming: highest, SendRate: highest, SendBurst: highest})
+	usual := Config{}.WithDefaults()
+	c.Backlog = FramesPerCall * (users.MaxIncoming + users.MaxOutgoing)
+	c.FrameBurst = max(usual.FrameBurst, burstFor(&users))
+	c.FrameRate = max(usual.FrameRate, int(frameRateFor(&users)))
+}
+
 // frameLimit returns the rate of the connection's frames. A user's own limits can only raise it.
 func (c *conn) frameLimit() ratelimit.Limit {
 	limit := perSecond(c.g.config.FrameRate, max(c.g.config.FrameBurst, burstFor(c.limits)))
 	if l := c.limits; l != nil {
-		limit.PerSecond = max(limit.PerSecond, float64(l.MaxIncoming+l.MaxOutgoing)/2, FramesPerCall*l.SendRate)
+		limit.PerSecond = max(limit.PerSecond, frameRateFor(l))
 	}
 	return limit
 }

@@ -55,11 +55,12 @@ type Config struct {
 	// UserMbps is how many megabits per second one user may send, and also receive. 0: the default.
 	UserMbps int
 
-	// Logger receives the log. Nil discards it.
+	// Logger receives the log. The default is [slog.Default].
 	Logger *slog.Logger
 }
 
 func (c Config) withDefaults() Config {
+	c.Logger = cmp.Or(c.Logger, slog.Default())
 	c.MinPort, c.MaxPort = cmp.Or(c.MinPort, DefaultMinPort), cmp.Or(c.MaxPort, DefaultMaxPort)
 	c.SecretOverlap = cmp.Or(c.SecretOverlap, ice.DefaultTTL)
 	c.UserAllocations = cmp.Or(c.UserAllocations, DefaultUserAllocations)

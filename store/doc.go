@@ -7,7 +7,7 @@
 //	db, err := postgres.Open("postgres://ringfleet@db.example.com/ringfleet")
 //	if err != nil { … }
 //	defer db.Close() // after the node's Shutdown
-//	node, err := ringfleet.Start(ringfleet.Config{Store: db, HistoryRetention: 30 * 24 * time.Hour, …})
+//	node, err := ringfleet.Start(ringfleet.Config{Store: db, …})
 //
 // Opening does not connect. The first use inspects the database and creates or migrates its tables, and is repeated
 // until it succeeds.

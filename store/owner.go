@@ -42,13 +42,12 @@ func (s *Store) checkOwner(ctx context.Context, q querier) (take bool, err error
 	s.hasOwner.Store(owner.ID != "")
 	confirmation := claim.Owner.TakeoverFrom(owner)
 	switch {
-	case owner.String() == claim.Owner.String():
+	case owner == claim.Owner:
 		return false, nil
 	case claim.Confirmed.Has(confirmation):
 		return true, nil
 	case owner.ID == "":
-		// A database in use needs a confirmation. Otherwise a staging node could lock out a production without an id.
-		return isUnused(ctx, q)
+		return s.checkWithoutOwner(ctx, q, claim.Owner)
 	}
 	return false, fmt.Errorf("%w: its owner has --deployment-id %s and the cluster %s, but this node has %s. "+
 		"Correct --store, or use the owner's values if this node is part of that deployment. "+
@@ -56,12 +55,32 @@ func (s *Store) checkOwner(ctx context.Context, q querier) (take bool, err error
 		ErrForeign, owner.ID, owner.Cluster, difference(claim.Owner, owner), saved.Argument(confirmation))
 }
 
+// checkWithoutOwner is checkOwner for a database without an owner. A node takes it only if it is unused. Otherwise a
+// staging node could lock out a production that has not recorded its id yet.
+func (s *Store) checkWithoutOwner(ctx context.Context, q querier, node saved.Owner) (take bool, err error) {
+	if unused, err := isUnused(ctx, q); unused || err != nil {
+		return unused, err
+	}
+	var cluster string
+	if err := q.QueryRowContext(ctx, historyCluster).Scan(&cluster); err != nil {
+		return false, err
+	}
+	switch {
+	case cluster != "" && cluster != node.Cluster:
+		return false, fmt.Errorf("%w: its history belongs to the cluster %s. Correct --store or --cluster-name",
+			ErrForeign, cluster)
+	case s.config.Dialect == SQLite:
+		return false, nil // the file is on the node's own machine, so the operator has put it there
+	}
+	return false, fmt.Errorf("%w: it is in use, but has no owner. Correct --store. "+
+		"If it is this deployment's own database, give all nodes the same --deployment-id, and add %s",
+		ErrForeign, saved.Argument(node.TakeoverFrom(saved.Owner{})))
+}
+
 // difference names the settings in which a node differs from the owner.
 func difference(node, owner saved.Owner) string {
 	var settings []string
-	if node.ID == "" {
-		settings = append(settings, "no --deployment-id")
-	} else if node.ID != owner.ID {
+	if node.ID != owner.ID {
 		settings = append(settings, "--deployment-id "+node.ID)
 	}
 	if node.Cluster != owner.Cluster {

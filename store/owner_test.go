@@ -29,7 +29,6 @@ func wantForeign(t *testing.T, s *store.Store) {
 func testOwner(t *testing.T, d database) {
 	production := d.openAs(t, "c", "live", "")
 	must(t, production.Check(t.Context()))
-	wantForeign(t, d.openAs(t, "c", "", ""))
 	wantForeign(t, d.openAs(t, "staging", "live", ""))
 	wantForeign(t, d.openAs(t, "c", "test", "none:owner=c/test"))
 
@@ -40,17 +39,18 @@ func testOwner(t *testing.T, d database) {
 
 	must(t, d.openAs(t, "c", "test", "c:7d, c/live:owner=c/test").Check(t.Context()))
 	wantForeign(t, production)
-	must(t, d.openAs(t, "c", "", "c/test:owner=none").Check(t.Context()))
-	must(t, d.openAs(t, "other", "", "").Check(t.Context()))
 }
 
 func testFirstOwnerOfAUsedDatabase(t *testing.T, d database) {
-	withoutID := d.openAs(t, "c", "", "")
-	must(t, withoutID.PutRegistration(t.Context(), sampleRegistrations[0]))
-	must(t, d.openAs(t, "c", "test", "").Check(t.Context()))
-	must(t, withoutID.Check(t.Context()))
-	must(t, d.openAs(t, "c", "live", "none:owner=c/live").Check(t.Context()))
-	wantForeign(t, withoutID)
+	must(t, d.open(t).PutRegistration(t.Context(), sampleRegistrations[0]))
+	staging := d.openAs(t, "c", "test", "")
+	if staging.Dialect() == store.SQLite {
+		must(t, staging.Check(t.Context()))
+	} else {
+		wantForeign(t, staging)
+	}
+	must(t, d.openAs(t, "c", "live", "none:owner=c/live").Check(t.Context())) // so staging has not claimed it
+	wantForeign(t, staging)
 }
 
 func requestBounds(t *testing.T, s *store.Store, now time.Time, events int, age time.Duration) saved.GuardedBounds {

@@ -18,6 +18,8 @@ type RetentionRequest struct {
 	Retention time.Duration
 	// Confirmed means that an operator has confirmed this retention for this cluster. Both then apply at once.
 	Confirmed bool
+	// Default means that nobody has chosen this retention. It then applies only to a history that has no records yet.
+	Default bool
 }
 
 // Retention is what the database remembers about its history.
@@ -33,7 +35,7 @@ type Retention struct {
 
 // RequestRetention records a node's retention, and returns the retention that applies. A longer retention applies at
 // once. A shorter retention applies after a day in which no node has asked for a longer one. A node calls
-// RequestRetention before each [Store.Expire].
+// RequestRetention before each [Store.Expire]. The result is zero if a default finds records without a retention.
 func (s *Store) RequestRetention(ctx context.Context, now time.Time, want RetentionRequest) (r Retention, err error) {
 	if want.Retention = want.Retention.Truncate(time.Millisecond); want.Retention <= 0 {
 		return r, errors.New("store: want a retention of more than 0")
@@ -43,10 +45,14 @@ func (s *Store) RequestRetention(ctx context.Context, now time.Time, want Retent
 			return err
 		}
 		stored, err := readRetention(ctx, tx)
+		if want.Default && err == nil {
+			r = stored
+			return nil
+		}
 		if errors.Is(err, sql.ErrNoRows) {
 			stored, err = firstRetention(ctx, tx, now, want)
 		}
-		if err != nil {
+		if err != nil || stored == (Retention{}) {
 			return err
 		}
 		r = stored.after(want, now)
@@ -58,10 +64,11 @@ func (s *Store) RequestRetention(ctx context.Context, now time.Time, want Retent
 	return r, err
 }
 
+const historyCluster = `SELECT coalesce(max(cluster_name), '') FROM ringfleet_retention`
+
 // HistoryCluster is for package ringfleet. It returns the cluster that the history belongs to, or "".
 func (s *Store) HistoryCluster(ctx context.Context) (cluster string, err error) {
-	const query = `SELECT coalesce(max(cluster_name), '') FROM ringfleet_retention`
-	err = s.do(ctx, opCheck, "", func() error { return s.config.DB.QueryRowContext(ctx, query).Scan(&cluster) })
+	err = s.do(ctx, opCheck, "", func() error { return s.config.DB.QueryRowContext(ctx, historyCluster).Scan(&cluster) })
 	return cluster, err
 }
 
@@ -90,11 +97,15 @@ func readRetention(ctx context.Context, tx *sql.Tx) (r Retention, err error) {
 }
 
 // firstRetention returns the state of a database that remembers no retention. A database of format 1 may have records
-// all the same. If they are older than the request allows, the result keeps all of them for saved.LowerDelay.
+// all the same. If they are older than the request allows, the result keeps all of them for saved.LowerDelay. If the
+// request is only the default, the result is zero.
 func firstRetention(ctx context.Context, tx *sql.Tx, now time.Time, want RetentionRequest) (Retention, error) {
 	r := Retention{Cluster: want.Cluster, Keep: want.Retention}
 	var oldest sql.NullInt64
 	err := tx.QueryRowContext(ctx, `SELECT min(ended_at) FROM ringfleet_history`).Scan(&oldest)
+	if oldest.Valid && want.Default {
+		return Retention{}, err
+	}
 	if age := now.Sub(time.UnixMilli(oldest.Int64)); oldest.Valid && age-expireLag > r.Keep {
 		r.Keep = age.Truncate(saved.LowerDelay) + 2*saved.LowerDelay
 	}

@@ -47,6 +47,12 @@ func checkSeed(seed string) error {
 	return nil
 }
 
+// NeedsDNS reports whether an entry of Config.Seeds has a name instead of an IP address or a file.
+func NeedsDNS(seed string) bool {
+	host, _, err := splitSeed(seed)
+	return err == nil && !strings.HasPrefix(seed, filePrefix) && net.ParseIP(host) == nil
+}
+
 // splitSeed returns the host and port of a seed; the port is DefaultPort if it has none.
 func splitSeed(seed string) (host, port string, err error) {
 	if net.ParseIP(seed) != nil || !strings.Contains(seed, ":") {

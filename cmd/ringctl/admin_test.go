@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet"
-	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/gateway/auth"
 )
 
@@ -37,7 +36,7 @@ func TestAcceptMembers(t *testing.T) {
 	} {
 		node, err := ringfleet.Start(ringfleet.Config{
 			AdminAddress: "127.0.0.1:0", AdminTokenFile: tokens, Cluster: tt.cluster,
-			Gateway: gateway.Config{Authenticator: auth.Development{}},
+			Authenticator: auth.Development{},
 		})
 		if err != nil {
 			t.Fatal(err)

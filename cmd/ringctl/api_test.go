@@ -16,7 +16,6 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
-	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/verify/forms"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -40,7 +39,7 @@ func configuredAPINode(t *testing.T, config ringfleet.Config) (*ringfleet.Node, 
 		}
 	}
 	config.Name, config.API = "one", &ringfleet.APIConfig{Address: "127.0.0.1:0", TokensFile: tokens}
-	config.Gateway = gateway.Config{Authenticator: auth.Development{}}
+	config.Authenticator = auth.Development{}
 	node, err := ringfleet.Start(config)
 	if err != nil {
 		t.Fatal(err)

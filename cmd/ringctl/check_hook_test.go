@@ -9,7 +9,6 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/events"
-	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/ice"
 )
@@ -30,11 +29,10 @@ func TestCheckNamesAFailingTURNHook(t *testing.T) {
 		t.Cleanup(backend.Close)
 		hook, err := ice.NewHook(ice.HookConfig{URL: backend.URL, Secrets: secrets, Timeout: ice.MaxHookTimeout})
 		must(err)
-		servers, err := ice.New(ice.Config{Hook: hook})
-		must(err)
 		node, err := ringfleet.Start(ringfleet.Config{
 			ClientAddress: "127.0.0.1:0",
-			Gateway:       gateway.Config{Authenticator: auth.Development{}, FetchICE: servers.Fetch},
+			Authenticator: auth.Development{},
+			TURN:          ice.Config{Hook: hook},
 		})
 		must(err)
 		t.Cleanup(func() { _ = node.Shutdown(t.Context()) })

@@ -15,7 +15,6 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/events"
-	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/internal/verify/testport"
@@ -34,7 +33,7 @@ func startStoreServer(t *testing.T, config ringfleet.Config) storeServer {
 	operator, backend := strings.Repeat("o", 32), strings.Repeat("b", 32)
 	config.Name, config.HistoryRetention = "one", time.Hour
 	config.ClientAddress, config.AdminAddress = "127.0.0.1:0", "127.0.0.1:0"
-	config.Gateway = gateway.Config{Authenticator: auth.Development{}}
+	config.Authenticator = auth.Development{}
 	config.AdminTokenFile = file("operator * " + operator)
 	config.API = &ringfleet.APIConfig{
 		Address: "127.0.0.1:0", TokensFile: file("operator * " + operator + "\nbackend read,call " + backend),

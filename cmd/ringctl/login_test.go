@@ -24,9 +24,7 @@ func startWith(t *testing.T, config auth.JWTConfig) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := ringfleet.Config{ClientAddress: "127.0.0.1:0"}
-	c.Gateway.Authenticator = authenticator
-	node, err := ringfleet.Start(c)
+	node, err := ringfleet.Start(ringfleet.Config{ClientAddress: "127.0.0.1:0", Authenticator: authenticator})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -102,7 +100,7 @@ func TestLoginThatHasToWait(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	url := startWith(t, auth.JWTConfig{JWKS: set})
+	url := startWith(t, auth.JWTConfig{JWKS: set, Issuer: "us"})
 	_, private, err := ed25519.GenerateKey(nil)
 	if err != nil {
 		t.Fatal(err)
@@ -123,7 +121,7 @@ func TestCallsOfDirectoryUsers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	url := startWith(t, auth.JWTConfig{Keys: []auth.Key{key}})
+	url := startWith(t, auth.JWTConfig{Keys: []auth.Key{key}, Audience: "calls"})
 	const pat, app = "pat.o'brien@example.com", "spiffe://example.org/ns/calls/sa/desk"
 	first := startPhone(t, timeout(t), "--target", url, "--user", pat, "--token", tokenFile(t, jwt.MapClaims{"sub": pat}))
 	second := startPhone(t, timeout(t), "--target", url, "--json", "--user", app, "--token",

@@ -17,8 +17,12 @@ import (
 // startNode starts a node on loopback, and returns its URL.
 func startNode(t *testing.T) string {
 	t.Helper()
-	config := ringfleet.Config{ClientAddress: "127.0.0.1:0"}
-	config.Gateway.Authenticator = auth.Development{}
+	return startConfigured(t, ringfleet.Config{})
+}
+
+func startConfigured(t *testing.T, config ringfleet.Config) string {
+	t.Helper()
+	config.ClientAddress, config.Authenticator = "127.0.0.1:0", auth.Development{}
 	node, err := ringfleet.Start(config)
 	if err != nil {
 		t.Fatal(err)
@@ -309,7 +313,7 @@ func TestPhones(t *testing.T) {
 
 // TestPhoneIsReplaced: a phone ends when its user logs in elsewhere.
 func TestPhoneIsReplaced(t *testing.T) {
-	ctx, url := timeout(t), startNode(t)
+	ctx, url := timeout(t), startConfigured(t, ringfleet.Config{SingleDevice: true})
 	older := startPhone(t, ctx, "--target", url, "--user", "alice", "--device", "desk")
 	newer := startPhone(t, ctx, "--target", url, "--user", "alice", "--device", "cell")
 	older.expect("REMOTE_LOGIN")

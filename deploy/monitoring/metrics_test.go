@@ -22,7 +22,6 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/events"
-	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/telemetry/observe"
 	"github.com/ringfleet/ringfleet/internal/verify/pushmock"
@@ -45,7 +44,7 @@ func registered(t *testing.T) (metrics map[string]values, histograms map[string]
 	if err := set.Refresh(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	authenticator, err := auth.NewJWT(auth.JWTConfig{JWKS: set})
+	authenticator, err := auth.NewJWT(auth.JWTConfig{JWKS: set, Issuer: "us"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,7 +60,7 @@ func registered(t *testing.T) (metrics map[string]values, histograms map[string]
 		Collectors: []prometheus.Collector{turn.Collector()},
 
 		Cluster:       &ringfleet.ClusterConfig{PeerAddress: "127.0.0.1:0", GossipAddress: "127.0.0.1:0"},
-		Gateway:       gateway.Config{Authenticator: authenticator},
+		Authenticator: authenticator,
 		ClientAddress: "127.0.0.1:0", ClientTLS: clientTLS(t),
 		Events: events.Config{
 			Sinks: []events.SinkConfig{{Name: "nowhere", Sink: nowhere{}}},

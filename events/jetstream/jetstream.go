@@ -32,7 +32,7 @@ type Config struct {
 	AckTimeout time.Duration
 	// Options are further options of the client, for TLS and credentials.
 	Options []nats.Option
-	// Logger gets lost connections and reconnects. By default nothing is logged.
+	// Logger gets lost connections and reconnects. The default is [slog.Default].
 	Logger *slog.Logger
 }
 
@@ -58,7 +58,7 @@ func New(config Config) (*Sink, error) {
 		config.AckTimeout = defaultAckTimeout
 	}
 	if config.Logger == nil {
-		config.Logger = slog.New(slog.DiscardHandler)
+		config.Logger = slog.Default()
 	}
 	if config.URL == "" || strings.ContainsAny(config.Subject, " *>\t\r\n") {
 		return nil, errors.New("jetstream: want the URL of a broker, and a subject without wildcards")

@@ -19,6 +19,7 @@ import (
 	"net/http"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"sync"
 	"time"
 
@@ -26,6 +27,8 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/store"
+	"github.com/ringfleet/ringfleet/store/sqlite"
 )
 
 func main() {
@@ -74,11 +77,12 @@ type host struct {
 }
 
 // start starts a node and the host's HTTP server, on which devices find the node at /v1/connect.
-func start(address string, outcomes chan<- ringfleet.Outcome) (*host, error) {
+func start(address string, db *store.Store, outcomes chan<- ringfleet.Outcome) (*host, error) {
 	config := ringfleet.Config{
 		Name:          "embedded",
 		Authenticator: sessions{"alices-key": "alice", "bobs-key": "bob", "carols-key": "carol"},
 		MayInvite:     mayInvite,
+		Store:         db, // it keeps bills, missed calls and logouts across restarts
 		OnOutcome: func(o ringfleet.Outcome) { // called by an actor: it must not block
 			select {
 			case outcomes <- o:
@@ -120,7 +124,17 @@ func (h *host) stop() error {
 func run(ctx context.Context, out io.Writer, address string, serve bool) error {
 	out = &oneAtATime{to: out} // callbacks of devices write, too
 	outcomes := make(chan ringfleet.Outcome, 16)
-	h, err := start(address, outcomes)
+	dir, err := os.MkdirTemp("", "embed") // a real host keeps its directory
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	db, err := sqlite.Open(filepath.Join(dir, "ringfleet.db"))
+	if err != nil {
+		return err
+	}
+	defer db.Close()
+	h, err := start(address, db, outcomes)
 	if err != nil {
 		return err
 	}

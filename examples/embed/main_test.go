@@ -73,7 +73,7 @@ func TestServe(t *testing.T) {
 }
 
 func TestAddressInUse(t *testing.T) {
-	h, err := start("127.0.0.1:0", make(chan ringfleet.Outcome))
+	h, err := start("127.0.0.1:0", nil, make(chan ringfleet.Outcome))
 	if err != nil {
 		t.Fatal(err)
 	}

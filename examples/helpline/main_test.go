@@ -54,7 +54,7 @@ func TestRun(t *testing.T) {
 func TestHangUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		config := ringfleet.Config{}
-		config.Gateway.Authenticator = auth.Development{}
+		config.Authenticator = auth.Development{}
 		node, err := ringfleet.Start(config)
 		if err != nil {
 			t.Fatal(err)

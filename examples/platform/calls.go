@@ -5,7 +5,6 @@ import (
 	"errors"
 	"log/slog"
 	"net/http"
-	"time"
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/gateway/auth"
@@ -15,18 +14,16 @@ import (
 
 func (p *platform) nodeConfig(s settings, db *store.Store) ringfleet.Config {
 	return ringfleet.Config{
-		Name:             s.name,
-		Authenticator:    auth.HostOnly{},
-		Refresh:          p.refresh,
-		MultiDevice:      true,
-		Decide:           decide,
-		TicketKeys:       [][]byte{s.secret},
-		TURN:             s.turn,
-		Store:            db,
-		HistoryRetention: 30 * 24 * time.Hour,
-		API:              &ringfleet.APIConfig{},
-		Cluster:          &ringfleet.ClusterConfig{GossipAddress: s.gossip, PeerAddress: "127.0.0.1:0", Join: s.join},
-		Logger:           slog.Default(),
+		Name:          s.name,
+		Authenticator: auth.HostOnly{},
+		Refresh:       p.refresh,
+		Decide:        decide,
+		TURN:          s.turn,
+		Store:         db,
+		API:           &ringfleet.APIConfig{},
+		Cluster: &ringfleet.ClusterConfig{
+			GossipAddress: s.gossip, PeerAddress: "127.0.0.1:0", Join: s.join, GossipKeys: [][]byte{s.secret},
+		},
 	}
 }
 

@@ -69,6 +69,7 @@ func newWorld(t *testing.T, seed uint64) *world {
 		Cluster: testnode.NewCluster(t, link.NetworkOptions{}), t: t, rand: rand.New(rand.NewPCG(seed, 0)), ctx: t.Context,
 	}
 	var p *platform
+	w.KeepDefaults = true
 	w.Adjust = func(c *ringfleet.Config) {
 		p = &platform{sessions: sessions{dir: dir, lifetime: cookieLifetime}}
 		cluster := c.Cluster
@@ -77,7 +78,8 @@ func newWorld(t *testing.T, seed uint64) *world {
 			t.Fatal(err)
 		}
 		*c = p.nodeConfig(settings{name: c.Name, secret: secret}, db)
-		c.Cluster, c.Logger = cluster, nil
+		cluster.GossipKeys = c.Cluster.GossipKeys
+		c.Cluster = cluster
 	}
 	w.Handler = func(node *ringfleet.Node) http.Handler {
 		p.node = node

@@ -13,7 +13,7 @@ import (
 func sharedSecret(dir string) ([]byte, error) {
 	path := filepath.Join(dir, "secret")
 	draft := path + "-" + rand.Text()
-	if err := os.WriteFile(draft, []byte(rand.Text()), 0o600); err != nil {
+	if err := os.WriteFile(draft, []byte(rand.Text() + rand.Text())[:32], 0o600); err != nil {
 		return nil, err
 	}
 	defer func() { _ = os.Remove(draft) }() // a draft that stays has no effect

@@ -42,7 +42,7 @@ func sign(t *testing.T, method jwt.SigningMethod, key any, claims jwt.MapClaims,
 }
 
 func alice(expires time.Duration) jwt.MapClaims {
-	return jwt.MapClaims{"sub": "alice", "exp": time.Now().Add(expires).Unix()}
+	return jwt.MapClaims{"sub": "alice", "aud": "ringfleet", "iss": "issuer", "exp": time.Now().Add(expires).Unix()}
 }
 
 func with(c jwt.MapClaims, name string, value any) jwt.MapClaims {
@@ -107,6 +107,20 @@ func TestEachAlgorithmIsBelieved(t *testing.T) {
 		}
 		if in := time.Until(who.Expires); in < 59*time.Minute || in > time.Hour+auth.DefaultLeeway {
 			t.Errorf("%s: expires in %v, want an hour and the leeway", name, in)
+		}
+	}
+}
+
+func TestATokenForAnotherAppDoesNotLogIn(t *testing.T) {
+	keys := []auth.Key{newKeys(t).secret}
+	for _, audience := range []any{"mail", nil} {
+		request := auth.Request{Token: sign(t, jwt.SigningMethodHS256, secret, with(alice(time.Hour), "aud", audience))}
+		_, err := newJWT(t, auth.JWTConfig{Keys: keys}).Authenticate(t.Context(), request)
+		if !errors.Is(err, auth.ErrAudience) {
+			t.Errorf("the audience %v with the default: got %v", audience, err)
+		}
+		if _, err := newJWT(t, auth.JWTConfig{Keys: keys, Audience: "*"}).Authenticate(t.Context(), request); err != nil {
+			t.Errorf("the audience %v if any is allowed: got %v", audience, err)
 		}
 	}
 }

@@ -149,7 +149,7 @@ func (j *JWT) checkIssuer(claims jwt.MapClaims) error {
 
 func (j *JWT) checkAudience(claims jwt.MapClaims) error {
 	want := j.config.Audience
-	if want == "" {
+	if want == AnyAudience {
 		return nil
 	}
 	got, _ := claims.GetAudience()

@@ -45,7 +45,7 @@ type JWKSConfig struct {
 	Keep time.Duration
 	// Transport makes the requests; default http.DefaultTransport.
 	Transport http.RoundTripper
-	// Logger gets failed fetches, and changes of the set. By default nothing is logged.
+	// Logger gets failed fetches, and changes of the set. The default is [slog.Default].
 	Logger *slog.Logger
 }
 
@@ -95,7 +95,7 @@ func NewJWKS(c JWKSConfig) (*JWKS, error) {
 		c.Transport = http.DefaultTransport
 	}
 	if c.Logger == nil {
-		c.Logger = slog.New(slog.DiscardHandler)
+		c.Logger = slog.Default()
 	}
 	client := &http.Client{
 		Transport: c.Transport, Timeout: JWKSTimeout, CheckRedirect: func(r *http.Request, via []*http.Request) error {

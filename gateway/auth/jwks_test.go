@@ -87,8 +87,18 @@ func published(t *testing.T, c auth.JWTConfig, keys ...jose.JSONWebKey) (*auth.J
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.JWKS = set
+	c.JWKS, c.Issuer = set, "issuer"
 	return newJWT(t, c), i
+}
+
+func TestPublishedKeysNeedAnIssuer(t *testing.T) {
+	set, err := auth.NewJWKS(auth.JWKSConfig{URL: "https://issuer.example/keys"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := auth.NewJWT(auth.JWTConfig{JWKS: set}); err == nil || !strings.Contains(err.Error(), "Issuer") {
+		t.Errorf("got %v", err)
+	}
 }
 
 func jwk(id string, key any) jose.JSONWebKey { return jose.JSONWebKey{KeyID: id, Key: key, Use: "sig"} }

@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,6 +17,12 @@ import (
 // DefaultLeeway is how much the issuer's clock may differ from the node's.
 const DefaultLeeway = 10 * time.Second
 
+// Values of [JWTConfig].Audience.
+const (
+	DefaultAudience = "ringfleet"
+	AnyAudience     = "*"
+)
+
 // MaxKeys bounds the keys of a [JWT], not counting the keys of a [JWKS]. This also bounds the signatures that are
 // checked for a token.
 const MaxKeys = 32
@@ -29,9 +36,11 @@ type JWTConfig struct {
 	Current func() []Key
 	// JWKS, if set, has the keys that an issuer publishes.
 	JWKS *JWKS
-	// Issuer, if set, must be the token's iss.
+	// Issuer, if set, must be the token's iss. It is required with JWKS, because the tenants of an identity provider may
+	// share their keys.
 	Issuer string
-	// Audience, if set, must be in the token's aud.
+	// Audience must be in the token's aud, so that a token for another app does not log in. The default is
+	// [DefaultAudience]. [AnyAudience] is for an issuer that writes no aud, and signs tokens only for this app.
 	Audience string
 	// UserClaim is the claim that has the user id: a string or an integer. The default is sub.
 	UserClaim string
@@ -58,6 +67,11 @@ func NewJWT(c JWTConfig) (*JWT, error) {
 	if len(c.Keys) > MaxKeys || len(c.Keys) == 0 && c.Current == nil && c.JWKS == nil {
 		return nil, fmt.Errorf("auth: %d token keys: want 1 to %d", len(c.Keys), MaxKeys)
 	}
+	if c.JWKS != nil && c.Issuer == "" {
+		return nil, errors.New("auth: JWKS needs Issuer, because other tenants of a provider may use the same keys: " +
+			"set Issuer to the iss of your tokens, or use a public key of your own")
+	}
+	c.Audience = cmp.Or(c.Audience, DefaultAudience)
 	if c.Leeway < 0 {
 		return nil, fmt.Errorf("auth: a leeway of %v: want 0 or more", c.Leeway)
 	}

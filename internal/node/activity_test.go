@@ -12,7 +12,6 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
-	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -45,7 +44,7 @@ func describePresence(found map[invitation.User]invitation.PresenceDetails, user
 // watch them. bob has call waiting, so his call does not make him busy, and he has a second device without a call.
 func TestActivity(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		config := ringfleet.Config{PresenceActivity: true, MultiDevice: true}
+		config := ringfleet.Config{PresenceActivity: true}
 		nodes := testnode.StartCluster(t, peers.NetworkOptions{}, config, "a", "b", "c")
 		time.Sleep(10 * time.Second)
 		var watchers []*client.Client
@@ -89,7 +88,7 @@ func TestActivityIsHidden(t *testing.T) {
 	for enabled, allowed := range map[bool]string{false: "online", true: "online, do not disturb"} {
 		synctest.Test(t, func(t *testing.T) {
 			node := testnode.Start(t, ringfleet.Config{
-				PresenceActivity: enabled, Gateway: gateway.Config{AllowUndecided: true},
+				PresenceActivity: enabled, AllowUndecided: true,
 				MayInvite: func(ctx context.Context, caller, _ invitation.User) (bool, error) {
 					switch caller {
 					case "failing":

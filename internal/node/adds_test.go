@@ -256,7 +256,7 @@ func TestTheNodeRingsForAnAdd(t *testing.T) {
 		o.wait(10 * time.Second)
 		o.same("the doctor's calls", len(o.doctor.Calls()), 0)
 	})
-	slow := func(c *ringfleet.Config) { c.Session.SendRate, c.Session.SendBurst = 1, 2 }
+	slow := func(c *ringfleet.Config) { c.UserLimits.SendRate, c.UserLimits.SendBurst = 1, 2 }
 	runOffice(t, "within the send rate", slow, func(o *office) {
 		var results []func() string
 		for i := range 5 {

@@ -7,8 +7,6 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
-	"strings"
-	"sync/atomic"
 
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
@@ -17,6 +15,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/apiserver"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/internal/tokenfile"
+	"github.com/ringfleet/ringfleet/internal/web/local"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
@@ -52,11 +51,7 @@ func (n *Node) openAPI() error {
 			return fmt.Errorf("ringfleet: api address: %w", err)
 		}
 	}
-	handler := n.tracedAPI()
-	if tokens == nil {
-		handler = requireLocalHost(handler)
-	}
-	n.listeners.serve("api", listener, apiserver.NewHTTPServer(handler), n.apiTLS())
+	n.listeners.serve("api", listener, apiserver.NewHTTPServer(n.APIHandler()), n.apiTLS())
 	return nil
 }
 
@@ -89,47 +84,18 @@ func (n *Node) apiTLS() *tls.Config {
 	return n.config.API.TLS.Clone()
 }
 
-// requireLocalHost rejects requests for other hosts. An API without tokens needs this against DNS rebinding: otherwise
-// a web page could use it.
-func requireLocalHost(next http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		host, _, err := net.SplitHostPort(r.Host)
-		if err != nil {
-			host = r.Host
-		}
-		ip := net.ParseIP(strings.Trim(host, "[]"))
-		if host != "localhost" && !ip.IsLoopback() {
-			http.Error(w, "without tokens the API serves only this machine: use 127.0.0.1 or localhost", http.StatusForbidden)
-			return
-		}
-		next.ServeHTTP(w, r)
-	})
-}
-
 // APIHandler returns the handler of the API. Without an API it answers 404.
 func (n *Node) APIHandler() http.Handler {
-	if n.api == nil {
+	switch {
+	case n.api == nil:
 		return http.NotFoundHandler()
+	case n.config.API.TokensFile != "":
+		return n.tracedAPI()
+	case n.config.Development:
+		return local.Only(n.tracedAPI(), "without tokens the API serves only this machine: use 127.0.0.1 or localhost")
 	}
-	if n.config.API.TokensFile == "" {
-		return n.warnOfStrangers(n.tracedAPI())
-	}
-	return n.tracedAPI()
-}
-
-// warnOfStrangers logs one warning if an API without tokens serves another machine. It does not reject the request,
-// because the program may have authenticated it.
-func (n *Node) warnOfStrangers(next http.Handler) http.Handler {
-	var warned atomic.Bool
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		from, err := netip.ParseAddrPort(r.RemoteAddr)
-		isRemote := err == nil && !from.Addr().Unmap().IsLoopback()
-		isRemote = isRemote || r.Header.Get("Forwarded") != "" || r.Header.Get("X-Forwarded-For") != ""
-		if isRemote && !warned.Swap(true) {
-			n.config.Logger.Warn("APIHandler has no tokens, and has served a request from another machine",
-				"from", r.RemoteAddr, "hint", "set API.TokensFile, or use Node.API and do not mount the handler")
-		}
-		next.ServeHTTP(w, r)
+	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, "the API has no tokens: set API.TokensFile, or call Node.API in the node's process", http.StatusForbidden)
 	})
 }
 

@@ -10,7 +10,6 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/session"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 
@@ -30,7 +29,7 @@ func TestAPIAnswers(t *testing.T) {
 	} {
 		t.Run(c.what, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				nodes := threeNodes(t, session.Config{})
+				nodes := threeNodes(t, ringfleet.Config{})
 				alice, bob := userOn(t, nodes[0], "b"), userOn(t, nodes[0], "c")
 				var ringing *client.RemoteInvitation
 				if c.online {
@@ -106,7 +105,7 @@ func post(t *testing.T, node *ringfleet.Node, path string, id invitation.ID) fai
 // accept it is too late.
 func TestAPICancelsForAPhone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		nodes := threeNodes(t, session.Config{})
+		nodes := threeNodes(t, ringfleet.Config{})
 		alice, bob := userOn(t, nodes[0], "b"), userOn(t, nodes[0], "c")
 		var ringing *client.RemoteInvitation
 		dial(t, nodes[2], client.Options{User: bob, OnRemoteInvitation: func(r *client.RemoteInvitation) { ringing = r }})

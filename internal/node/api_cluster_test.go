@@ -19,8 +19,8 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/session"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/apipb/apipbconnect"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
@@ -70,7 +70,7 @@ func (w *pipeWriter) Flush() { w.WriteHeader(http.StatusOK) }
 
 // clusterClient returns a client of a node's API.
 func clusterClient(node *ringfleet.Node) apipbconnect.ClusterServiceClient {
-	return apipbconnect.NewClusterServiceClient(&http.Client{Transport: inMemory{node.APIHandler()}}, "http://node")
+	return apipbconnect.NewClusterServiceClient(&http.Client{Transport: inMemory{node.APIHandler()}}, "http://localhost")
 }
 
 // TestAPIWhileANodeDies queries users and invitations of a node that is killed. Until the others have taken over, the
@@ -425,7 +425,7 @@ func receivedBy(t *testing.T, node *ringfleet.Node) int {
 func metricOf(t *testing.T, node *ringfleet.Node, metric string) int {
 	t.Helper()
 	recorder := httptest.NewRecorder()
-	node.AdminHandler().ServeHTTP(recorder, httptest.NewRequest(http.MethodGet, "/metrics", http.NoBody))
+	node.AdminHandler().ServeHTTP(recorder, testnode.LocalRequest(context.Background(), http.MethodGet, "/metrics", http.NoBody))
 	line := regexp.MustCompile(`(?m)^` + regexp.QuoteMeta(metric) + ` (\d+)$`).FindStringSubmatch(recorder.Body.String())
 	if line == nil {
 		t.Fatalf("the node has no metric %s", metric)
@@ -440,7 +440,7 @@ func metricOf(t *testing.T, node *ringfleet.Node, metric string) int {
 // TestOutcomesOfManyCallsGoTogether: a busy cluster needs few messages for the outcomes.
 func TestOutcomesOfManyCallsGoTogether(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		nodes := threeNodes(t, session.Config{})
+		nodes := threeNodes(t, ringfleet.Config{})
 		a, c := nodes[0], nodes[2]
 		alice := userOn(t, a, "c")
 		bob := userOn(t, a, "c", alice)

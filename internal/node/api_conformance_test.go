@@ -19,7 +19,6 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
-	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/apiserver"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
@@ -362,7 +361,7 @@ func TestAPIWithoutTokensIsForThisMachine(t *testing.T) {
 		}
 	}
 	if _, err := ringfleet.Start(ringfleet.Config{
-		API: &ringfleet.APIConfig{Address: ":0"}, Gateway: gateway.Config{Authenticator: auth.Development{}},
+		API: &ringfleet.APIConfig{Address: ":0"}, Authenticator: auth.Development{},
 	}); err == nil {
 		t.Error("without tokens it listens everywhere")
 	}

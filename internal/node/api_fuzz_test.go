@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/messages/apipb/apipbconnect"
 )
 
@@ -54,10 +55,10 @@ func FuzzAPI(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, procedure uint8, body string) {
 		path := jsonProcedures[int(procedure)%len(jsonProcedures)]
-		r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, path, strings.NewReader(body))
+		r := testnode.LocalRequest(t.Context(), http.MethodPost, path, strings.NewReader(body))
 		r.Header.Set("Content-Type", "application/json")
 		typed(t, handler, r, body)
-		r = httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, http.NoBody)
+		r = testnode.LocalRequest(t.Context(), http.MethodGet, path, http.NoBody)
 		r.URL.RawQuery = body // even an invalid query
 		typed(t, handler, r, body)
 	})

@@ -10,7 +10,6 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/session"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
@@ -38,7 +37,7 @@ func stands(g *apipb.Group) (states []string) {
 // removes another, and then a callee accepts.
 func TestAPISendsToGroup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		nodes := threeNodes(t, session.Config{})
+		nodes := threeNodes(t, ringfleet.Config{})
 		alice := userOn(t, nodes[0], "b")
 		team := newTeam(t, nodes[0], 4)
 		slices.Sort(team.users)
@@ -127,7 +126,7 @@ func TestAPICancelsGroup(t *testing.T) {
 func TestAPIGroupRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		config := ringfleet.Config{API: &ringfleet.APIConfig{}}
-		config.Session.MaxOutgoing = 1
+		config.UserLimits.MaxOutgoing = 1
 		node := start(t, config)
 		dial(t, node, client.Options{User: "bob", OnRemoteInvitation: func(*client.RemoteInvitation) {}})
 		out := new(apipb.SendGroupResponse)
@@ -216,7 +215,7 @@ func TestAPIGroupFromANodeThatDies(t *testing.T) {
 // TestAPILeavesTheCallerOut: a back end may name the whole team, including the caller.
 func TestAPILeavesTheCallerOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		node := threeNodes(t, session.Config{})[0]
+		node := threeNodes(t, ringfleet.Config{})[0]
 		request, out := &apipb.SendGroupRequest{Caller: "alice", Key: "k", Callees: []string{"alice"}},
 			new(apipb.SendGroupResponse)
 		if fail := call(t, node, "GroupService/SendGroup", request, out); fail.Code != "invalid_argument" {

@@ -30,7 +30,7 @@ func lookUpWhileCallerMoves(t *testing.T, owner string, grace time.Duration) {
 	t.Helper()
 	const ring = 5 * time.Minute
 	f := newFleet(t, peers.NetworkOptions{})
-	f.Config.Session.Timers = invitation.Timers{NoResponse: ring, Expire: ring, Grace: grace}
+	f.Config.Timers = invitation.Timers{NoResponse: ring, Expire: ring, Grace: grace}
 	nodes := []*ringfleet.Node{f.Start("a"), f.Start("b"), f.Start("c")}
 	defer f.StopAll()
 	time.Sleep(10 * time.Second)

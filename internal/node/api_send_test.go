@@ -11,7 +11,6 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/session"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
@@ -41,7 +40,7 @@ func userNow(t *testing.T, node *ringfleet.Node, user invitation.User) *apipb.Us
 // and the API's device confirms and logs out.
 func TestAPISends(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		nodes := threeNodes(t, session.Config{})
+		nodes := threeNodes(t, ringfleet.Config{})
 		a := nodes[0]
 		alice, bob := userOn(t, a, "b"), userOn(t, a, "c")
 		ringing := make(chan *client.RemoteInvitation, 10)
@@ -115,7 +114,7 @@ func TestAPISends(t *testing.T) {
 // TestAPICancels: CancelInvitation cancels only invitations that were sent through the API.
 func TestAPICancels(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		nodes := threeNodes(t, session.Config{Policy: session.Multi})
+		nodes := threeNodes(t, ringfleet.Config{})
 		a := nodes[0]
 		alice, bob := userOn(t, a, "b"), userOn(t, a, "c")
 		dial(t, a, client.Options{User: bob, Device: "desk", OnRemoteInvitation: func(*client.RemoteInvitation) {}})
@@ -171,7 +170,7 @@ func TestAPICancels(t *testing.T) {
 // TestAPISendsBesideThePhone: the API's device does not count as a device of the user. It ends no other login, no other
 // login ends it, and it is in no list.
 func TestAPISendsBesideThePhone(t *testing.T) {
-	for name, config := range map[string]session.Config{"single": {}, "multi": {Policy: session.Multi, MaxDevices: 1}} {
+	for name, config := range map[string]ringfleet.Config{"single": {SingleDevice: true}, "multi": {MaxDevices: 1}} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				nodes := threeNodes(t, config)
@@ -257,7 +256,7 @@ func TestNobodyIsOnlineByTheAPI(t *testing.T) {
 // TestAPIOutcomesOfSends covers the other outcomes of invitations from the API.
 func TestAPIOutcomesOfSends(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		nodes := threeNodes(t, session.Config{})
+		nodes := threeNodes(t, ringfleet.Config{})
 		a := nodes[0]
 		alice, bob := userOn(t, a, "b"), userOn(t, a, "c")
 		sent, _ := send(t, a, &apipb.SendInvitationRequest{Caller: string(alice), Key: "offline", Callee: string(bob)})
@@ -281,7 +280,7 @@ func TestAPIOutcomesOfSends(t *testing.T) {
 // cancel it.
 func TestAPITakesUUIDs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		nodes := threeNodes(t, session.Config{})
+		nodes := threeNodes(t, ringfleet.Config{})
 		alice := userOn(t, nodes[0], "b")
 		sent, f := send(t, nodes[0], &apipb.SendInvitationRequest{Caller: string(alice), Key: "k", Callee: "bob"})
 		if f.Code != "" {
@@ -310,7 +309,7 @@ func TestAPITakesUUIDs(t *testing.T) {
 // gets an error that explains the mistake.
 func TestAPIHasCallUUIDs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		nodes := threeNodes(t, session.Config{})
+		nodes := threeNodes(t, ringfleet.Config{})
 		alice := userOn(t, nodes[0], "b")
 		time.Sleep(time.Minute) // a new node answers UNAVAILABLE for unknown invitations
 		sent, f := send(t, nodes[0], &apipb.SendInvitationRequest{Caller: string(alice), Key: "k", Callee: "bob"})

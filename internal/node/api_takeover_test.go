@@ -339,7 +339,7 @@ func TestAPIManyCallsMove(t *testing.T) {
 func TestAPIResumedCallIsNotCheckedAgain(t *testing.T) {
 	withDispatch(t, func(_ *testing.T, d *dispatch) {
 		d.call("waits")
-		d.f.Config.Gateway.MayInvite = func(context.Context, invitation.User, invitation.User) (bool, error) {
+		d.f.Config.MayInvite = func(context.Context, invitation.User, invitation.User) (bool, error) {
 			return false, nil
 		}
 		d.rollingRestart()

@@ -15,7 +15,6 @@ import (
 	peers "github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/session"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
@@ -56,9 +55,9 @@ func must(t *testing.T, node *ringfleet.Node, procedure string, request, respons
 }
 
 // threeNodes starts nodes a, b and c with an API, in one process.
-func threeNodes(t *testing.T, sessions session.Config) []*ringfleet.Node {
+func threeNodes(t *testing.T, config ringfleet.Config) []*ringfleet.Node {
 	t.Helper()
-	config := ringfleet.Config{Session: sessions, API: &ringfleet.APIConfig{}}
+	config.API = &ringfleet.APIConfig{}
 	return testnode.StartCluster(t, peers.NetworkOptions{}, config, "a", "b", "c")
 }
 
@@ -86,7 +85,7 @@ next:
 // TestAPIAnswersForTheCluster asks one node about users and invitations that are on the two other nodes.
 func TestAPIAnswersForTheCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		nodes := threeNodes(t, session.Config{})
+		nodes := threeNodes(t, ringfleet.Config{})
 		a := nodes[0]
 		alice, bob := userOn(t, a, "b"), userOn(t, a, "c")
 		ringing := make(chan *client.RemoteInvitation, 1)
@@ -159,7 +158,7 @@ func TestAPIAnswersForTheCluster(t *testing.T) {
 // TestAPIPages goes through many outcomes and live invitations page by page.
 func TestAPIPages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		nodes := threeNodes(t, session.Config{MaxPerCaller: 64})
+		nodes := threeNodes(t, ringfleet.Config{MaxIncomingPerCaller: 64, UserLimits: invitation.Limits{PairRate: ringfleet.Off}})
 		alice, bob := userOn(t, nodes[0], "b"), userOn(t, nodes[0], "c")
 		dial(t, nodes[0], client.Options{User: bob, Device: "d", OnRemoteInvitation: func(*client.RemoteInvitation) {}})
 		caller := dial(t, nodes[0], client.Options{User: alice, Device: "d"})

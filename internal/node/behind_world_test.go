@@ -15,7 +15,6 @@ import (
 	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
 // bounded is a cluster on a fake clock in which each node handles a bounded number of messages a second. The callers
@@ -48,8 +47,7 @@ func newBounded(t *testing.T) *bounded {
 		return peers.Fate{Lost: w.noLeases.Load() && aboutLease(envelope)}
 	})
 	w.Config.API = &ringfleet.APIConfig{}
-	w.Config.Gateway.LoginRate = 1_000_000
-	w.Config.Session.Policy = session.Multi
+	w.Config.LoginRate = 1_000_000
 	w.a, w.b = w.Start("a"), w.Start("b")
 	time.Sleep(10 * time.Second)
 	return w

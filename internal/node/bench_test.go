@@ -15,7 +15,6 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
-	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/internal/sys/osproc"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -24,8 +23,9 @@ import (
 // unlimited starts a node whose limits are too high to matter.
 func unlimited(b *testing.B, config ringfleet.Config) *ringfleet.Node {
 	b.Helper()
-	config.Gateway = gateway.Config{FrameRate: 1e6, FrameBurst: 1e6, LoginRate: 1e6}
-	config.Session.SendRate, config.Session.SendBurst = 1e9, 1e9
+	config.LoginRate, config.LoginRatePerUser = 1e6, ringfleet.Off
+	config.UserLimits.PairRate = ringfleet.Off
+	config.UserLimits.SendRate, config.UserLimits.SendBurst = 1e9, 1e9
 	node := testnode.StartWithoutCleanup(b, config)
 	b.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Minute) // for millions of actors

@@ -13,7 +13,6 @@ import (
 	peers "github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
 // TestBotRecoversOnABusyNode: a bot with 2,000 ringing calls loses its node, and its next node is slow. All calls are
@@ -39,7 +38,7 @@ func testBotRecovers(t *testing.T, outgoing bool, perFrame time.Duration) {
 	var frames, lost atomic.Int32
 	f := newFleet(t, peers.NetworkOptions{Queue: 100_000})
 	f.Adjust = func(c *ringfleet.Config) {
-		c.API, c.Session = nil, session.Config{MaxIncoming: calls, MaxOutgoing: calls, SendBurst: calls}
+		c.API, c.UserLimits = nil, invitation.Limits{MaxIncoming: calls, MaxOutgoing: calls, SendBurst: calls}
 		c.WallClock = func() time.Time { // an actor reads this clock for each frame to a WebSocket
 			if busy.Load() && c.Name == "b" && frames.Add(1)%100 == 0 {
 				time.Sleep(100 * perFrame)

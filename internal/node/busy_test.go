@@ -12,10 +12,8 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
-	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/session"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
@@ -40,7 +38,7 @@ func (b *breakable) lose() { b.receiver.Load().(client.Receiver).Lost(nil) }
 func TestBusy(t *testing.T) {
 	t.Parallel()
 	node := start(t, ringfleet.Config{
-		ClientAddress: "127.0.0.1:0", Gateway: gateway.Config{Authenticator: auth.Development{}},
+		ClientAddress: "127.0.0.1:0", Authenticator: auth.Development{},
 	})
 	address := "ws://" + node.ClientAddress().String()
 	alice := dial(t, node, client.Options{User: "alice"})
@@ -143,7 +141,7 @@ func settle(t *testing.T, c *client.Client) {
 // can look that refusal up.
 func TestImportantCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		nodes := threeNodes(t, session.Config{})
+		nodes := threeNodes(t, ringfleet.Config{})
 		alice, bob := userOn(t, nodes[0], "b"), userOn(t, nodes[0], "c")
 		ringing := make(chan *client.RemoteInvitation, 10)
 		phone := dial(t, nodes[1], client.Options{User: bob, OnRemoteInvitation: func(r *client.RemoteInvitation) {

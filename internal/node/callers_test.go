@@ -10,8 +10,8 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/internal/verify/testmain"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
 // TestManyCallers: a user logs in while thousands of others are calling. The node offers the calls over some seconds,
@@ -20,10 +20,9 @@ func TestManyCallers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const perSecond = 1_000
 		callers := testmain.Pick(5_000, 10_000)
-		node := start(t, ringfleet.Config{
-			Session: session.Config{MaxIncoming: callers},
-			Gateway: gateway.Config{FrameRate: 3 * perSecond, FrameBurst: perSecond},
-		})
+		config := ringfleet.Config{UserLimits: invitation.Limits{MaxIncoming: callers}}
+		testnode.Tune(&config, func(g *gateway.Config) { g.FrameRate, g.FrameBurst = 3*perSecond, perSecond })
+		node := start(t, config)
 		for i := range callers {
 			c := dial(t, node, client.Options{User: invitation.User(strconv.Itoa(i))})
 			if err := c.NewLocalInvitation("support").Send(t.Context()); err != nil {
@@ -70,7 +69,7 @@ func TestManyCallers(t *testing.T) {
 func TestManyCallsRing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const callers = 2_000
-		node := start(t, ringfleet.Config{Session: session.Config{MaxIncoming: callers}})
+		node := start(t, ringfleet.Config{UserLimits: invitation.Limits{MaxIncoming: callers}})
 		for i := range callers {
 			c := dial(t, node, client.Options{User: invitation.User(strconv.Itoa(i))})
 			if err := c.NewLocalInvitation("support").Send(t.Context()); err != nil {

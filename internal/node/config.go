@@ -28,6 +28,7 @@ type Config struct {
 	ClientAddress string       // "": none
 	ClientCert    *certs.Files // nil: no TLS
 	DemoPage      bool
+	Development   bool // anybody on this machine may log in as any user
 	Admin         Admin
 	API           *API           // nil: none
 	Cluster       *peers.Cluster // nil: the node is alone
@@ -42,9 +43,10 @@ type Config struct {
 	Trace   tracing.Config
 	LiveKit *livekit.Settings // nil: none
 
-	Store            *store.Store // nil: none
-	HistoryRetention time.Duration
-	HistoryOwner     string // the cluster's name in the store
+	Store            *store.Store  // nil: none
+	HistoryRetention time.Duration // 0: no history
+	DefaultRetention bool          // nobody has chosen HistoryRetention
+	HistoryOwner     string        // the cluster's name in the store
 	HistoryConfirm   string
 	DeploymentID     string
 	SpoolDir         string
@@ -71,7 +73,8 @@ type Config struct {
 // Admin configures the address for operators.
 type Admin struct {
 	Address     string // "": none
-	TokensFile  string // "": no tokens are needed
+	TokensFile  string // "": none
+	Insecure    bool
 	OpenMetrics bool
 	NoPage      bool
 }
@@ -80,7 +83,7 @@ type Admin struct {
 type API struct {
 	Address    string // "": none, unless there is a Listener
 	Listener   net.Listener
-	TokensFile string       // "": no tokens are needed, and only this machine may use it
+	TokensFile string       // "": only a development node serves requests, and only for this machine
 	Cert       *certs.Files // if nil, the field TLS applies
 	TLS        *tls.Config  // nil: no TLS
 	Rate       float64

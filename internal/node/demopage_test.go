@@ -41,7 +41,7 @@ func TestDemoPage(t *testing.T) {
 			t.Errorf("%s gives %d", gateway.Path, recorder.Code)
 		}
 	}
-	err := ringfleet.Config{DemoPage: true, Gateway: gateway.Config{Authenticator: strict{}}}.Check()
+	err := ringfleet.Config{DemoPage: true, Authenticator: strict{}}.Check()
 	if err == nil || !strings.Contains(err.Error(), "DemoPage") {
 		t.Errorf("with tokens: %v", err)
 	}

@@ -65,7 +65,7 @@ func wantDoNotDisturb(t *testing.T, c *client.Client, response string) {
 // TestDoNotDisturb: the state belongs to the user. It outlasts a logout, and every device and the API read and end it.
 func TestDoNotDisturb(t *testing.T) {
 	t.Parallel()
-	node := start(t, ringfleet.Config{ClientAddress: "127.0.0.1:0", API: &ringfleet.APIConfig{}, MultiDevice: true})
+	node := start(t, ringfleet.Config{ClientAddress: "127.0.0.1:0", API: &ringfleet.APIConfig{}})
 	for name, carrier := range allCarriers(node) {
 		t.Run(name, func(t *testing.T) {
 			alice, bob := dial(t, node, client.Options{User: invitation.User("alice " + name)}), invitation.User("bob "+name)

@@ -10,6 +10,8 @@ import (
 
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/gateway"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -29,7 +31,7 @@ func (s slowly) Dial(ctx context.Context, login invitation.Login, receiver clien
 func TestDrainWhileCallsEnd(t *testing.T) {
 	inBubble(t, func() peers.NetworkOptions { return peers.NetworkOptions{} }, func(t *testing.T, f *fleet) {
 		const pairs, expire = 60, 30 * time.Second
-		f.Config.Gateway.DrainTime = time.Second
+		testnode.Tune(&f.Config, func(g *gateway.Config) { g.DrainTime = time.Second })
 		f.Start("a")
 		var ends sync.WaitGroup
 		var all []*client.Client

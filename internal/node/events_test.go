@@ -19,6 +19,7 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -189,7 +190,7 @@ func TestNothingOfARefusedSend(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &backEnd{}
 		config := ringfleet.Config{Events: b.config()}
-		config.Session.MaxIncoming = 1
+		config.UserLimits.MaxIncoming = 1
 		node := start(t, config)
 		alice := dial(t, node, client.Options{User: "alice"})
 		for i := range 3 {
@@ -499,7 +500,7 @@ func TestValid(t *testing.T) {
 					"/events/valid/" + call.ID().UUID(): n.AdminHandler(),
 				} {
 					w := httptest.NewRecorder()
-					h.ServeHTTP(w, httptest.NewRequest(http.MethodGet, at, nil).WithContext(t.Context()))
+					h.ServeHTTP(w, testnode.LocalRequest(context.Background(), http.MethodGet, at, nil).WithContext(t.Context()))
 					if got := strings.TrimSpace(w.Body.String()); got != want || w.Code != http.StatusOK {
 						t.Errorf("%s, %s: %d %s, want %s", n.Name(), at, w.Code, got, want)
 					}
@@ -509,7 +510,7 @@ func TestValid(t *testing.T) {
 		ask(`{"valid":true,"state":"SENT","remaining_ms":25000}`)
 		byCallUUID := httptest.NewRecorder()
 		f.Nodes()[0].AdminHandler().ServeHTTP(byCallUUID,
-			httptest.NewRequest(http.MethodGet, "/events/valid/"+call.ID().CallUUID(), nil))
+			testnode.LocalRequest(context.Background(), http.MethodGet, "/events/valid/"+call.ID().CallUUID(), nil))
 		if !strings.Contains(byCallUUID.Header().Get("Ringfleet-Warning"), "looks like a call_uuid") {
 			t.Errorf("by the call_uuid: %v %s", byCallUUID.Header(), byCallUUID.Body)
 		}
@@ -523,7 +524,7 @@ func TestValid(t *testing.T) {
 			link[:len(link)-2] + "AA", events.ValidPath + call.ID().String(),
 		} {
 			w := httptest.NewRecorder()
-			f.Nodes()[0].Handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, bad, nil))
+			f.Nodes()[0].Handler().ServeHTTP(w, testnode.LocalRequest(context.Background(), http.MethodGet, bad, nil))
 			if w.Code != http.StatusForbidden {
 				t.Errorf("%s: %d %s", bad, w.Code, w.Body)
 			}
@@ -557,7 +558,7 @@ func TestLinksFromPages(t *testing.T) {
 			if call.State().Terminal() {
 				t.Fatalf("the call has ended before %+v", c)
 			}
-			r := httptest.NewRequestWithContext(t.Context(), c.method, c.link, strings.NewReader(body))
+			r := testnode.LocalRequest(t.Context(), c.method, c.link, strings.NewReader(body))
 			r.Header.Set("Origin", c.origin)
 			r.Header.Set("Access-Control-Request-Headers", "content-type")
 			w := httptest.NewRecorder()
@@ -611,7 +612,7 @@ func TestDecline(t *testing.T) {
 		} {
 			w := httptest.NewRecorder()
 			f.Nodes()[2].Handler().ServeHTTP(w,
-				httptest.NewRequest(c.method, c.link, strings.NewReader(c.body)).WithContext(t.Context()))
+				testnode.LocalRequest(context.Background(), c.method, c.link, strings.NewReader(c.body)).WithContext(t.Context()))
 			if got := strings.TrimSpace(w.Body.String()); w.Code != c.code || c.want != "" && got != c.want {
 				t.Errorf("%s: %d %s, want %d %s", c.what, w.Code, got, c.code, c.want)
 			}

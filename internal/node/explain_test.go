@@ -72,7 +72,9 @@ func TestExplainWithoutTokensIsForThisMachine(t *testing.T) {
 		"http://ring.example/explain?about=bob": http.StatusForbidden,
 	} {
 		w := httptest.NewRecorder()
-		node.AdminHandler().ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, url, http.NoBody))
+		r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, url, http.NoBody)
+		r.RemoteAddr = "127.0.0.1:1"
+		node.AdminHandler().ServeHTTP(w, r)
 		if w.Code != want {
 			t.Errorf("%s: status %d with %s, want %d", url, w.Code, w.Body, want)
 		}

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet"
-	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -82,10 +81,10 @@ func TestLookupsOfUnknownIDsAreBounded(t *testing.T) {
 func TestSendsThatWaitForMayInviteAreBoundedInProcess(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node := start(t, ringfleet.Config{
-			Gateway: gateway.Config{MayInvite: func(ctx context.Context, _, _ invitation.User) (bool, error) {
+			MayInvite: func(ctx context.Context, _, _ invitation.User) (bool, error) {
 				<-ctx.Done()
 				return false, nil
-			}},
+			},
 		})
 		answers := flood(t, node, "eve", 1_500, invitation.Call{Request: invitation.Send, Key: "k", Callee: "bob"}, func() {})
 		if got := answers.count(invitation.Unavailable); got != 1_500-1_024 {

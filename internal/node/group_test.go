@@ -55,7 +55,7 @@ func (m *team) call(user invitation.User) *client.RemoteInvitation {
 func TestGroup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		config := ringfleet.Config{}
-		config.Session.MaxOutgoing, config.Session.SendRate, config.Session.SendBurst = 100, 1, 1 // it counts as one send
+		config.UserLimits.MaxOutgoing, config.UserLimits.SendRate, config.UserLimits.SendBurst = 100, 1, 1 // it counts as one send
 		team := newTeam(t, start(t, config), 100)
 		group := team.alice.NewGroupInvitation(team.users...)
 		_, _ = group.SetContent("a leak"), group.SetChannelID("room-7") // it is not sent yet
@@ -103,8 +103,8 @@ func TestGroup(t *testing.T) {
 func TestGroupOverWebSockets(t *testing.T) {
 	t.Parallel()
 	often, large := ringfleet.Config{}, ringfleet.Config{}
-	often.Gateway.FrameBurst, often.Session.SendBurst = 1e6, 1e6 // enough for all calls, however fast the machine is
-	large.Session.MaxOutgoing = 1_000
+	often.UserLimits = invitation.Limits{SendBurst: 1e6, PairRate: ringfleet.Off} // enough for all calls, however fast the machine is
+	large.UserLimits.MaxOutgoing = 1_000
 	t.Run("100 callees", func(t *testing.T) { callTeam(t, 100, *groupCalls, often) })
 	t.Run("a large team", func(t *testing.T) { callTeam(t, testmain.Pick(300, 1_000), 1, large) })
 }
@@ -233,7 +233,7 @@ func TestOpenGroup(t *testing.T) {
 func TestGroupOverBound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		config := ringfleet.Config{}
-		config.Session.MaxOutgoing = 2
+		config.UserLimits.MaxOutgoing = 2
 		team := newTeam(t, start(t, config), 3)
 		group := team.alice.NewGroupInvitation(team.users...)
 		err := group.Send(t.Context())

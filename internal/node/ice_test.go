@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -12,9 +13,11 @@ import (
 func TestCallGetsICEServers(t *testing.T) {
 	runLasting(t, "only one node has servers", func(c *ringfleet.Config) {
 		if c.Name == "b" {
-			c.Gateway.ICE = func(user invitation.User) invitation.ICEConfiguration {
-				return invitation.ICEConfiguration{Servers: []invitation.ICEServer{{Username: string(user)}}}
-			}
+			testnode.Tune(c, func(g *gateway.Config) {
+				g.ICE = func(user invitation.User) invitation.ICEConfiguration {
+					return invitation.ICEConfiguration{Servers: []invitation.ICEServer{{Username: string(user)}}}
+				}
+			})
 		}
 	}, func(w *lasting) {
 		for node, servers := range []int{0, 1} {

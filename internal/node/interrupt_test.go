@@ -18,7 +18,7 @@ func duringCall(t *testing.T, test func(t *testing.T, c *conversation, third *ri
 	for name, multi := range map[string]bool{"single": false, "multi": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				config := ringfleet.Config{MultiDevice: multi, API: &ringfleet.APIConfig{}}
+				config := ringfleet.Config{SingleDevice: !multi, API: &ringfleet.APIConfig{}}
 				nodes := testnode.StartCluster(t, peers.NetworkOptions{}, config, "a", "b", "c")
 				time.Sleep(10 * time.Second)
 				c := converse(t, nodes[0], nodes[1])

@@ -17,7 +17,6 @@ import (
 	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
 // muted is a carrier that loses the device's reports while on is set, like a connection that is about to break.
@@ -94,7 +93,7 @@ func (h *helpline) rings(r *client.RemoteInvitation) {
 func newHelpline(t *testing.T, calls int, outgoing, json bool) *helpline {
 	b := &loadBalancer{}
 	h := &helpline{balancer: b}
-	config := ringfleet.Config{Session: session.Config{MaxIncoming: 4_000, MaxOutgoing: 4_000, SendBurst: 4_000}}
+	config := ringfleet.Config{UserLimits: invitation.Limits{MaxIncoming: 4_000, MaxOutgoing: 4_000, SendBurst: 4_000}}
 	var node *ringfleet.Node
 	for _, node = range testnode.StartCluster(t, peers.NetworkOptions{}, config, "a", "b") {
 		b.serve(t, node)

@@ -91,7 +91,7 @@ func TestCallLimits(t *testing.T) {
 		w.restartAll()
 		w.expectActive()
 	})
-	runLasting(t, "invalid", func(c *ringfleet.Config) { c.Gateway.AllowUndecided = true }, func(w *lasting) {
+	runLasting(t, "invalid", func(c *ringfleet.Config) { c.AllowUndecided = true }, func(w *lasting) {
 		w.answerWith(invitation.Decision{Allow: true, MaxTalk: -1})
 		if _, err := w.alice.Call(w.t.Context(), "bob", client.CallOptions{}); !errors.Is(err, invitation.Forbidden) {
 			w.t.Errorf("got %v", err)

@@ -60,6 +60,7 @@ func TestLateLogin(t *testing.T) {
 // connection lags.
 func laggingCarrier(t *testing.T, nodes int, halfOpen bool) (f *fleet, carrier client.Carrier, lag *atomic.Bool) {
 	f, b, lag := newFleet(t, peers.NetworkOptions{}), &loadBalancer{}, new(atomic.Bool)
+	f.Config.SingleDevice = true
 	t.Cleanup(f.StopAll)
 	for i := range nodes {
 		b.serve(t, f.Start(fmt.Sprint("n", i)))

@@ -13,7 +13,6 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
 // liar is a device of eve that sends what a test tells it to.
@@ -250,7 +249,7 @@ func TestResumedSendsCount(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				b := &backEnd{}
-				node := start(t, ringfleet.Config{Events: b.config(), Session: session.Config{SendRate: 0.1, SendBurst: 2}})
+				node := start(t, ringfleet.Config{Events: b.config(), UserLimits: invitation.Limits{SendRate: 0.1, SendBurst: 2}})
 				eve := newLiar(t, node)
 				var rang atomic.Int32
 				for i := range 50 {

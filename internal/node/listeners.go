@@ -173,19 +173,9 @@ func (n *Node) AdminHandler() http.Handler {
 	return observe.Admin{
 		Gatherer: n.metrics.all(), Ready: n.Ready, Status: func() any { return n.config.Status(n.State()) },
 		StatusOfAll: n.statusOfAll, AcceptMembers: n.peers.AcceptMembers, Events: n.eventsHandler(), Tokens: n.tokens,
-		OpenMetrics: n.config.Admin.OpenMetrics, NoPage: n.config.Admin.NoPage, Explain: n.explainHandler(),
-		Warning: n.storage.Rejection,
+		OpenMetrics: n.config.Admin.OpenMetrics, NoPage: n.config.Admin.NoPage, Explain: apiserver.ExplainHandler(apiBackend{n}),
+		Warning: n.storage.Rejection, Insecure: n.config.Admin.Insecure, Development: n.config.Development,
 	}.Handler()
-}
-
-// explainHandler is the handler of /explain on the operator address. It shows who has called whom, so without tokens it
-// serves only requests for this machine.
-func (n *Node) explainHandler() http.Handler {
-	handler := apiserver.ExplainHandler(apiBackend{n})
-	if n.tokens == nil {
-		return requireLocalHost(handler)
-	}
-	return handler
 }
 
 // eventsHandler is the handler of /events/ on the operator address:

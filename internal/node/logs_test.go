@@ -9,7 +9,6 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
-	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -31,7 +30,7 @@ func TestLogs(t *testing.T) {
 	for _, level := range []slog.Level{slog.LevelDebug, slog.LevelInfo} {
 		log := new(testnode.Log)
 		node := start(t, ringfleet.Config{
-			ClientAddress: "127.0.0.1:0", Gateway: gateway.Config{Authenticator: secretive{}},
+			ClientAddress: "127.0.0.1:0", Authenticator: secretive{},
 			Logger: slog.New(slog.NewJSONHandler(log, &slog.HandlerOptions{Level: level})),
 		})
 		carrier := func(token string) *client.WebSocket {

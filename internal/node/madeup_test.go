@@ -13,7 +13,6 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
 // slowSender is a node that allows each user 20 sends at once, and six more a minute.
@@ -26,11 +25,11 @@ type slowSender struct {
 
 const sendsInAMinute = 20 + 6
 
-func withSlowSender(t *testing.T, hook bool, limits session.Config, test func(*slowSender)) {
+func withSlowSender(t *testing.T, hook bool, config ringfleet.Config, test func(*slowSender)) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &slowSender{t: t}
-		limits.SendRate = 0.1
-		config := ringfleet.Config{Events: s.backEnd.config(), Session: limits}
+		config.UserLimits.SendRate, config.UserLimits.PairRate = 0.1, ringfleet.Off
+		config.Events = s.backEnd.config()
 		if hook {
 			config.MayInvite = func(context.Context, invitation.User, invitation.User) (bool, error) {
 				s.questions.Add(1)
@@ -88,7 +87,7 @@ func (s *slowSender) wantAtMost(limit int) {
 
 func TestMadeUpLegsCountAsSends(t *testing.T) {
 	for _, hook := range []bool{false, true} {
-		withSlowSender(t, hook, session.Config{}, func(s *slowSender) {
+		withSlowSender(t, hook, ringfleet.Config{}, func(s *slowSender) {
 			mallory := s.device("mallory", invitation.Callee)
 			for n := range 1200 {
 				mallory(n, "alice", true)
@@ -107,7 +106,9 @@ func TestMadeUpLegsCountAsSends(t *testing.T) {
 func TestMadeUpPairsOfLegsAreBounded(t *testing.T) {
 	const maxLegs = 4 * (2 + 2)
 	for _, hook := range []bool{false, true} {
-		withSlowSender(t, hook, session.Config{MaxIncoming: 2, MaxOutgoing: 2, MaxPerCaller: 2}, func(s *slowSender) {
+		withSlowSender(t, hook, ringfleet.Config{
+			UserLimits: invitation.Limits{MaxIncoming: 2, MaxOutgoing: 2}, MaxIncomingPerCaller: 2,
+		}, func(s *slowSender) {
 			mallory, eve := s.device("mallory", invitation.Caller), s.device("eve", invitation.Callee)
 			for n := range 600 {
 				for _, ended := range []bool{false, true} {
@@ -124,7 +125,7 @@ func TestMadeUpPairsOfLegsAreBounded(t *testing.T) {
 // Both sides of all calls come from a lost node.
 func TestBotRecoversMoreCallsThanItMaySend(t *testing.T) {
 	const calls = 2000
-	withSlowSender(t, true, session.Config{MaxIncoming: calls}, func(s *slowSender) {
+	withSlowSender(t, true, ringfleet.Config{UserLimits: invitation.Limits{MaxIncoming: calls}}, func(s *slowSender) {
 		bot, dialer := s.device("bot", invitation.Callee), s.device("dialer", invitation.Caller)
 		for _, ended := range []bool{false, true} {
 			for n := range calls {
@@ -141,7 +142,7 @@ func TestBotRecoversMoreCallsThanItMaySend(t *testing.T) {
 
 // The callee uses invitations only, so no leg matches the caller's leg.
 func TestCallCostsOnlyItsSend(t *testing.T) {
-	withSlowSender(t, true, session.Config{SendBurst: 1}, func(s *slowSender) {
+	withSlowSender(t, true, ringfleet.Config{UserLimits: invitation.Limits{SendBurst: 1}}, func(s *slowSender) {
 		ctx := s.t.Context()
 		bob := testnode.Dial(s.t, s.node, client.Options{User: "bob"})
 		bob.OnRemoteInvitation(func(r *client.RemoteInvitation) { _ = r.Accept(ctx, "") })

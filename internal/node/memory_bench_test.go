@@ -16,7 +16,6 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/sys/osproc"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
 // BenchmarkRinging measures the memory of ringing invitations. Each invitation has a session and an in-process SDK
@@ -30,7 +29,7 @@ func BenchmarkRinging(b *testing.B) {
 	}
 	for range b.N {
 		timers := invitation.Timers{Expire: 10 * time.Minute}
-		node := &severable{node: unlimited(b, ringfleet.Config{Session: session.Config{Timers: timers}})}
+		node := &severable{node: unlimited(b, ringfleet.Config{Timers: timers})}
 		heap, resident := memory()
 		clients := make([]*client.Client, 0, 2*count)
 		var ringing atomic.Int64

@@ -17,11 +17,9 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
-	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/internal/sys/osproc"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
 // TestMillion holds many ringing invitations in one process, each with a caller's client and a callee's client, while
@@ -44,8 +42,8 @@ func TestMillion(t *testing.T) {
 		late: make([]atomic.Int64, count),
 	}
 	m.node = testnode.StartWithoutCleanup(t, ringfleet.Config{
-		Gateway: gateway.Config{LoginRate: 1e6, MaxLocal: 2*count + 10_000},
-		Session: session.Config{SendRate: 1e6, SendBurst: 1e6},
+		LoginRate:  1e6,
+		UserLimits: invitation.Limits{SendRate: 1e6, SendBurst: 1e6},
 	})
 	t.Logf("%s, %d processors, GOGC %d, GOMEMLIMIT %s", runtime.Version(), runtime.GOMAXPROCS(0), gogc(),
 		cmp.Or(os.Getenv("GOMEMLIMIT"), "off"))

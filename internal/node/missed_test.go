@@ -13,7 +13,6 @@ import (
 	peers "github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/session"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 
@@ -42,7 +41,6 @@ func missedCalls(t *testing.T, device *client.Client) (list []string) {
 // asks what it has missed. The list has neither the calls that the phone answers nor bob's own calls.
 func TestMissedCalls(t *testing.T) {
 	config := ringfleet.Config{ClientAddress: "127.0.0.1:0", API: &ringfleet.APIConfig{}}
-	config.Session.Policy = session.Multi
 	node := start(t, config)
 	address := "ws://" + node.ClientAddress().String()
 	for name, carrier := range map[string]client.Carrier{
@@ -171,7 +169,7 @@ func fixedNodes(
 // query still lists all calls.
 func TestUnansweredCalls(t *testing.T) {
 	t.Parallel()
-	node := start(t, ringfleet.Config{ClientAddress: "127.0.0.1:0", API: &ringfleet.APIConfig{}, MultiDevice: true})
+	node := start(t, ringfleet.Config{ClientAddress: "127.0.0.1:0", API: &ringfleet.APIConfig{}})
 	for name, carrier := range allCarriers(node) {
 		t.Run(name, func(t *testing.T) {
 			bob := invitation.User("bob " + name)

@@ -153,7 +153,6 @@ func Start(config Config) (*Node, error) {
 func (n *Node) open() (err error) {
 	c := &n.config
 	c.Gateway.FirstConnection, c.Gateway.Scheduler = c.Boot, scheduler{n}
-	fitGateway(&c.Gateway, c.Session.WithDefaults())
 	if c.Gateway.Presence == nil {
 		c.Gateway.Presence = func(ctx context.Context, list []invitation.User) map[invitation.User]invitation.Presence {
 			return n.users.Presence(ctx, list)
@@ -168,6 +167,7 @@ func (n *Node) open() (err error) {
 		Store: c.Store, Retention: c.HistoryRetention, PushStore: c.Push.Store, WallClock: c.WallClock, Logger: c.Logger,
 		Cluster: c.HistoryOwner, Confirm: saved.Confirmations(c.HistoryConfirm), Forget: n.forgetErased,
 		Deployment: c.DeploymentID, Events: c.Events, Node: c.Name, Address: c.ClientAddress, SpoolDir: c.SpoolDir,
+		DefaultRetention: c.DefaultRetention,
 	})
 	n.callLog = calllog.New(calllog.Config{
 		Self: c.Name, Storage: n.storage, Linger: c.Session.WithDefaults().Timers.Linger, WallClock: c.WallClock,

@@ -7,7 +7,6 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
-	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -47,7 +46,7 @@ func TestInProcessCall(t *testing.T) {
 }
 
 func TestWebSocketCall(t *testing.T) {
-	node := start(t, ringfleet.Config{ClientAddress: "127.0.0.1:0", Gateway: gateway.Config{}})
+	node := start(t, ringfleet.Config{ClientAddress: "127.0.0.1:0"})
 	for _, json := range []bool{false, true} {
 		carrier := &client.WebSocket{URLs: []string{"ws://" + node.ClientAddress().String()}, JSON: json}
 		bob := dial(t, carrier, client.Options{User: "bob"})
@@ -71,7 +70,7 @@ func TestWebSocketCall(t *testing.T) {
 func TestEndedInvitationsDoNotCount(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		config := ringfleet.Config{}
-		config.Session.MaxIncoming = 1
+		config.UserLimits.MaxIncoming = 1
 		node := start(t, config)
 		alice := dial(t, node, client.Options{User: "alice"})
 		for i := range 6 {

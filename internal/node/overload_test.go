@@ -12,7 +12,6 @@ import (
 	peers "github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
 // TestBusyElsewhere: an overloaded node rejects the sends of its devices, and another node does not. A MaxDelay of a
@@ -22,12 +21,13 @@ func TestBusyElsewhere(t *testing.T) {
 	cluster := testnode.NewCluster(t, peers.NetworkOptions{})
 	t.Cleanup(cluster.StopAll)
 	cluster.Members = []string{"calm", "busy"}
-	cluster.Config.Session = session.Config{
-		MaxOutgoing: 1_000, MaxIncoming: 100_000, MaxPerCaller: 1_000, SendRate: 1_000, SendBurst: 1_000,
+	cluster.Config.UserLimits = invitation.Limits{
+		MaxOutgoing: 1_000, MaxIncoming: 100_000, SendRate: 1_000, SendBurst: 1_000, PairRate: ringfleet.Off,
 	}
+	cluster.Config.MaxIncomingPerCaller = 1_000
 	nodes := map[string]*ringfleet.Node{}
 	for name, bound := range map[string]time.Duration{"calm": -1, "busy": 1} {
-		cluster.Config.Gateway.MaxDelay = bound
+		cluster.Config.MaxQueueDelay = bound
 		nodes[name] = cluster.Launch(name).Node
 	}
 	clients := make([]*client.Client, 20)

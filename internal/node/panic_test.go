@@ -11,7 +11,6 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/events"
-	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -49,12 +48,12 @@ func TestPanicInMayInviteInProcess(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var panicked atomic.Bool
 		node := start(t, ringfleet.Config{
-			Gateway: gateway.Config{MayInvite: func(context.Context, invitation.User, invitation.User) (bool, error) {
+			MayInvite: func(context.Context, invitation.User, invitation.User) (bool, error) {
 				if !panicked.Swap(true) {
 					panic("a fault of the test")
 				}
 				return true, nil
-			}},
+			},
 		})
 		if err := dial(t, node, client.Options{User: "alice"}).NewLocalInvitation("bob").Send(t.Context()); err != nil {
 			t.Error(err)

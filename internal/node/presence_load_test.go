@@ -68,7 +68,7 @@ func (b *smallBackEnd) connect(t *testing.T, c *ringfleet.Config, overHTTP, batc
 		if err != nil {
 			t.Fatal(err)
 		}
-		c.Decide, c.Gateway.HookTimeout = backend.Decide, time.Second
+		c.Decide, c.HookTimeout = backend.Decide, time.Second
 		if batch {
 			c.MaySee = backend.MaySee
 		}

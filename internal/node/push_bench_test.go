@@ -18,7 +18,6 @@ import (
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/session"
 	"github.com/ringfleet/ringfleet/push"
 )
 
@@ -37,8 +36,8 @@ func benchmarkPush(b *testing.B, app string, callers int) {
 	mock, store := pushmock.Start(b), testdb.SQLite(b)
 	node := testnode.Start(b, ringfleet.Config{
 		Store: store, Push: push.Config{Apps: []push.App{mock.App(app)}},
-		Session: session.Config{SendRate: 1_000_000, SendBurst: 1_000_000},
-		Events:  events.Config{Links: &events.Links{Base: "https://ring.example", Key: make([]byte, 32)}},
+		UserLimits: invitation.Limits{SendRate: 1_000_000, SendBurst: 1_000_000},
+		Events:     events.Config{Links: &events.Links{Base: "https://ring.example", Key: make([]byte, 32)}},
 	})
 	ctx, cancel := context.WithTimeout(b.Context(), 5*time.Minute)
 	defer cancel()

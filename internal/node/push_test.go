@@ -33,7 +33,7 @@ type pushCluster struct {
 func newPushCluster(t *testing.T, policy session.Policy, adjust ...func(*ringfleet.Config)) *pushCluster {
 	c := &pushCluster{t: t, mock: pushmock.Start(t), store: new(pushmock.Store), log: new(testnode.Log)}
 	config := ringfleet.Config{
-		API: &ringfleet.APIConfig{}, Session: session.Config{Policy: policy},
+		API: &ringfleet.APIConfig{}, SingleDevice: policy == session.Single,
 		Logger: slog.New(slog.NewTextHandler(c.log, &slog.HandlerOptions{Level: slog.LevelDebug})),
 		Events: events.Config{Links: &events.Links{Base: "https://ring.example", Key: make([]byte, 32)}},
 		Push:   push.Config{Apps: c.mock.Apps(), Store: c.store, Content: true},

@@ -21,7 +21,6 @@ func farApart(delay time.Duration) peers.NetworkOptions {
 // devices.
 func inLayouts(t *testing.T, config ringfleet.Config, test func(t *testing.T, first, last *ringfleet.Node)) {
 	t.Helper()
-	config.MultiDevice = true
 	for name, layout := range map[string]struct {
 		members []string
 		delay   time.Duration

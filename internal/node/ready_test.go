@@ -32,12 +32,12 @@ func TestReadyWithKeys(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		authenticator, err := auth.NewJWT(auth.JWTConfig{JWKS: set})
+		authenticator, err := auth.NewJWT(auth.JWTConfig{JWKS: set, Issuer: "us"})
 		if err != nil {
 			t.Fatal(err)
 		}
 		config := ringfleet.Config{}
-		config.Gateway.Authenticator = authenticator
+		config.Authenticator = authenticator
 		return start(t, config)
 	}
 	node := begin()

@@ -190,6 +190,7 @@ func TestEndingsAreLost(t *testing.T) {
 		}
 		return fates.options(t)
 	}, func(t *testing.T, f *fleet) {
+		f.Config.SingleDevice = true
 		for _, name := range []string{"a", "b", "c"} {
 			f.Start(name)
 		}

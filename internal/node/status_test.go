@@ -1,6 +1,7 @@
 package node_test
 
 import (
+	"context"
 	"encoding/json"
 	"io"
 	"net/http"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -29,7 +31,7 @@ func TestStatusOfAllNodes(t *testing.T) {
 		ask := func() answer {
 			t.Helper()
 			start, recorder := time.Now(), httptest.NewRecorder()
-			a.AdminHandler().ServeHTTP(recorder, httptest.NewRequest(http.MethodGet, "/status/nodes", http.NoBody))
+			a.AdminHandler().ServeHTTP(recorder, testnode.LocalRequest(context.Background(), http.MethodGet, "/status/nodes", http.NoBody))
 			text, err := io.ReadAll(recorder.Body)
 			var got answer
 			if err == nil {

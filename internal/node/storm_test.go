@@ -44,7 +44,7 @@ func BenchmarkRecoveryStorm(b *testing.B) {
 
 func storm(b *testing.B, users int) {
 	f := newFleet(b, peers.NetworkOptions{})
-	f.Config.Gateway.LoginRate, _ = strconv.Atoi(os.Getenv("LOGIN_RATE"))
+	f.Config.LoginRate, _ = strconv.Atoi(os.Getenv("LOGIN_RATE"))
 	for _, name := range []string{"a", "b", "c"} {
 		f.Start(name)
 	}

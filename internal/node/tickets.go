@@ -2,28 +2,21 @@ package node
 
 import (
 	"crypto/hmac"
-	"crypto/rand"
 	"crypto/sha256"
 
-	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/call/ticket"
 )
 
-// ticketKeys returns the keys for the tickets of calls, from the first setting that has any.
+// ticketKeys returns the keys for the tickets of calls, from the first setting that has any. Package ringfleet
+// makes sure that there is one.
 func (c *Config) ticketKeys() ticket.Keys {
 	switch {
 	case len(c.TicketKeys) > 0:
 		return deriveTicketKeys(c.TicketKeys...)
 	case len(c.GossipKeys) > 0:
 		return deriveTicketKeys(c.GossipKeys...)
-	case c.Events.Links != nil:
-		return deriveTicketKeys(c.Events.Links.Key)
 	}
-	if _, development := c.Gateway.Authenticator.(auth.Development); !development {
-		c.Logger.Warn("no key for the tickets of calls: after a restart, a call in progress depends on may-invite again " +
-			"and can lose its time limit; set --ticket-keys-file (Config.TicketKeys)")
-	}
-	return deriveTicketKeys([]byte(rand.Text()))
+	return deriveTicketKeys(c.Events.Links.Key)
 }
 
 // deriveTicketKeys returns a key for each secret, so that no secret is used directly for two purposes.

@@ -132,7 +132,7 @@ func TestATraceLinksToTheTraceparent(t *testing.T) {
 		} {
 			for i, node := range h.nodes {
 				key := fmt.Sprint(header, i)
-				r := httptest.NewRequestWithContext(t.Context(), http.MethodPost,
+				r := testnode.LocalRequest(t.Context(), http.MethodPost,
 					"/ringfleet.api.v1.InvitationService/SendInvitation",
 					strings.NewReader(`{"caller":"taxi","callee":"ben","key":"`+key+`"}`))
 				r.RemoteAddr = "127.0.0.1:1"

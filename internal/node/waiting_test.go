@@ -60,7 +60,7 @@ func TestAWaitingTicketAndAnAddReviveNoCall(t *testing.T) {
 }
 
 func TestAUserWithLowLimitsRestartsInACall(t *testing.T) {
-	oneCallAMinute := func(c *ringfleet.Config) { c.Session.SendRate, c.Session.SendBurst = 1.0/60, 2 }
+	oneCallAMinute := func(c *ringfleet.Config) { c.UserLimits.SendRate, c.UserLimits.SendBurst = 1.0/60, 2 }
 	runOffice(t, "three restarts", oneCallAMinute, func(o *office) {
 		for range 3 {
 			o.must(o.patient.Close())

@@ -14,7 +14,6 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
 // pocket is the carrier of a phone's app. While the system suspends the app, the connection stays open and the system
@@ -92,7 +91,7 @@ func TestSuspendedCalleeIsWoken(t *testing.T) {
 		b := &backEnd{}
 		config := b.config()
 		config.Links = wakeLinks
-		node := start(t, ringfleet.Config{Events: config})
+		node := start(t, ringfleet.Config{Events: config, SingleDevice: true})
 		phone := &pocket{Carrier: node}
 		dial(t, phone, client.Options{User: "bob", Device: "phone", OnRemoteInvitation: func(r *client.RemoteInvitation) {
 			_ = r.Accept(context.Background(), "woke up")
@@ -212,7 +211,6 @@ func TestOtherDevicesCanBeWoken(t *testing.T) {
 			{Name: "all", Sink: all},
 			{Name: "push", Sink: push, Kinds: []invitation.EventKind{invitation.EventCalleeOffline, invitation.EventClose}},
 		}}}
-		config.Session.Policy = session.Multi
 		node := start(t, config)
 		dial(t, node, client.Options{User: "bob", Device: "page", OnRemoteInvitation: func(r *client.RemoteInvitation) {
 			if r.Caller() == "alice" {
@@ -310,7 +308,7 @@ func TestSuspendedCallerIsWoken(t *testing.T) {
 // when that changes, whichever nodes the two users are on. The API returns the same.
 func TestCallerKnowsThatNobodyIsThere(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		nodes := threeNodes(t, session.Config{})
+		nodes := threeNodes(t, ringfleet.Config{})
 		alice, bob := userOn(t, nodes[0], "b"), userOn(t, nodes[0], "c")
 		call := dial(t, nodes[0], client.Options{User: alice}).NewLocalInvitation(bob)
 		var told []bool

@@ -47,7 +47,7 @@ func TestLoginsCountByTheNodesWallClock(t *testing.T) {
 func TestLoginWhereTheClockIsBehind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var behind atomic.Int64
-		node := start(t, ringfleet.Config{WallClock: func() time.Time {
+		node := start(t, ringfleet.Config{SingleDevice: true, WallClock: func() time.Time {
 			return time.Now().Add(-time.Duration(behind.Load()))
 		}})
 		var devices [2]welcomed

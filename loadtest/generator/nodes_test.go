@@ -12,9 +12,8 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
-	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
-	"github.com/ringfleet/ringfleet/invitation/session"
+	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/loadtest/figures"
 )
 
@@ -23,11 +22,8 @@ import (
 func startNodes(t *testing.T, names []string, address string) []*ringfleet.Node {
 	t.Helper()
 	return testnode.StartCluster(t, peers.NetworkOptions{}, ringfleet.Config{
-		ClientAddress: address, AdminAddress: address,
-		Gateway: gateway.Config{FrameRate: 100_000, FrameBurst: 100_000},
-		Session: session.Config{
-			SendRate: 10_000, SendBurst: 10_000, MaxOutgoing: 4_096, MaxIncoming: 4_096, MaxPerCaller: 4_096,
-		},
+		ClientAddress: address, AdminAddress: address, MaxIncomingPerCaller: 4_096,
+		UserLimits: invitation.Limits{SendRate: 10_000, SendBurst: 10_000, MaxOutgoing: 4_096, MaxIncoming: 4_096},
 	}, names...)
 }
 

@@ -2,13 +2,15 @@ package generator
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
+	"log/slog"
 	"time"
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/gateway/auth"
-	"github.com/ringfleet/ringfleet/invitation/session"
+	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // authenticator returns an authenticator that checks the users' tokens. Without a key it accepts every user.
@@ -40,10 +42,16 @@ func (o *Options) startNode() (stop func() error, err error) {
 		Name:          "self",
 		ClientAddress: "127.0.0.1:0",
 		AdminAddress:  "127.0.0.1:0",
-		Gateway:       gateway.Config{Authenticator: authenticator, FrameRate: 100_000, FrameBurst: 100_000},
-		Session: session.Config{
-			Timers: o.Timers, SendRate: 10_000, SendBurst: 10_000, MaxOutgoing: 4_096, MaxIncoming: 4_096, MaxPerCaller: 4_096,
+		Authenticator: authenticator,
+		NoStore:       true,
+		TicketKeys:    [][]byte{[]byte(rand.Text())},
+		Logger:        slog.New(slog.DiscardHandler), // the generator reports what goes wrong
+		Timers:        o.Timers,
+		UserLimits: invitation.Limits{
+			SendRate: 10_000, SendBurst: 10_000, MaxOutgoing: 4_096, MaxIncoming: 4_096, PairRate: ringfleet.Off,
 		},
+		MaxIncomingPerCaller: 4_096,
+		LoginRatePerUser:     ringfleet.Off,
 	})
 	if err != nil {
 		return nil, err

@@ -1,6 +1,7 @@
 package generator
 
 import (
+	"cmp"
 	"context"
 	"crypto"
 	"crypto/ecdsa"
@@ -20,6 +21,9 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/loadtest/scrape"
 )
+
+// defaultAudience is the audience of a node without the setting token-audience.
+const defaultAudience = "ringfleet"
 
 // tokenOptions are the values of the flags for the users' tokens.
 type tokenOptions struct {
@@ -44,7 +48,7 @@ func (t *tokenOptions) register(f *flag.FlagSet) {
 	f.StringVar(&t.file, "token-file", "", "`file` with such a token, read for each login")
 	f.StringVar(&t.keyFile, "jwt-key-file", "",
 		"PEM `file` of a private key (Ed25519, P-256, RSA), or with an HS256 secret: each user's tokens are signed with it")
-	f.StringVar(&t.audience, "jwt-audience", "", "the aud of these tokens")
+	f.StringVar(&t.audience, "jwt-audience", "", "the aud of these tokens; default: "+defaultAudience)
 	f.StringVar(&t.issuer, "jwt-issuer", "", "the iss of these tokens")
 	f.StringVar(&t.keyID, "jwt-key-id", "", "the kid of these tokens")
 	f.DurationVar(&t.lifetime, "jwt-lifetime", time.Hour,
@@ -171,9 +175,7 @@ func (t *tokenOptions) sign(_ context.Context, user invitation.User) (string, er
 		Subject: string(user), Issuer: t.issuer, IssuedAt: jwt.NewNumericDate(now),
 		ExpiresAt: jwt.NewNumericDate(now.Add(t.lifetime)),
 	}
-	if t.audience != "" {
-		claims.Audience = jwt.ClaimStrings{t.audience}
-	}
+	claims.Audience = jwt.ClaimStrings{cmp.Or(t.audience, defaultAudience)}
 	token := jwt.NewWithClaims(t.method, claims)
 	if t.keyID != "" {
 		token.Header["kid"] = t.keyID

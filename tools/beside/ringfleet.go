@@ -42,7 +42,7 @@ func ringfleetArgs(dir string, self int, all []place, k kind) ([]string, error) 
 	}
 	args := []string{
 		"--client-address", at.client, "--admin-address", at.admin, "--api-address", "off", "--log-level", "error",
-		"--send-rate", "100000", "--send-burst", "100000", "--frame-rate", "1000000", "--frame-burst", "1000000",
+		"--send-rate", "100000", "--send-burst", "100000", "--pair-rate", "0",
 		"--ice-servers", "stun:turn.example.com,turn:turn.example.com", "--turn-secret-file", secret,
 	}
 	if k.tls != nil {

@@ -27,7 +27,7 @@ type Ring struct {
 // Ended reports whether the ring must not be resumed. Such a ring has only ID and For.
 func (r *Ring) Ended() bool { return r.Record == "" }
 
-// These sizes are in bytes before base64. They keep rings from pushing a frame over 16 KiB, the lowest max-frame.
+// These sizes are in bytes before base64. They keep rings from pushing a frame over 16 KiB.
 const (
 	ringBudget   = 6 << 10
 	maxWithRings = 9 << 10 // for the whole ticket

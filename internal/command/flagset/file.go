@@ -37,9 +37,6 @@ func (r *Result) file(s Sources, path string) {
 	for _, name := range all {
 		known[name], known[plainName(Variable(s.Prefix, name))] = name, name
 	}
-	for synonym, name := range r.synonyms {
-		known[synonym], known[plainName(Variable(s.Prefix, synonym))] = name, name
-	}
 	given := r.given()
 	for number, line := range textfile.Lines(text) {
 		if strings.HasPrefix(line, ";") || strings.HasPrefix(line, "//") { // comments of other formats

@@ -7,7 +7,6 @@
 package flagset
 
 import (
-	"cmp"
 	"errors"
 	"flag"
 	"fmt"
@@ -29,9 +28,6 @@ type Sources struct {
 	Environ []string
 	// File is the setting that names a file of settings. The default is none.
 	File string
-	// Synonyms maps alternative names of settings to the names of their flags. Synonyms are valid in every source.
-	// [Result] and its errors use the flag's name.
-	Synonyms map[string]string
 	// Lists has the names of the settings whose value is a comma-separated list. It is used for [Result.Warnings].
 	Lists []string
 	// IsWord reports whether an argument that begins with - and is not a flag is a positional argument, such as the id
@@ -63,7 +59,6 @@ func (o Origin) String() string {
 // Result has the origins and mistakes of the settings.
 type Result struct {
 	flags    *flag.FlagSet
-	synonyms map[string]string
 	origins  map[string]Origin
 	invalid  map[string]bool // settings with an invalid value
 	lists    []string
@@ -84,7 +79,7 @@ var ErrVersion = errors.New("the version is asked for")
 // with f.Parse.
 func Parse(f *flag.FlagSet, args []string, s Sources) (*Result, error) {
 	r := &Result{
-		flags: f, synonyms: s.Synonyms, origins: map[string]Origin{}, invalid: map[string]bool{}, unquote: s.Prefix != "",
+		flags: f, origins: map[string]Origin{}, invalid: map[string]bool{}, unquote: s.Prefix != "",
 	}
 	r.lists = s.Lists
 	if s.Prefix != "" {
@@ -139,7 +134,7 @@ func (r *Result) arguments(args []string, s Sources) (rest []string, err error) 
 			r.add("%q is not a flag: want --name or --name=value", redact.URL(text))
 			continue
 		}
-		fl := r.lookup(name)
+		fl := r.flags.Lookup(name)
 		if fl == nil {
 			if name == "help" || name == "h" {
 				return nil, flag.ErrHelp
@@ -171,15 +166,10 @@ func (r *Result) arguments(args []string, s Sources) (rest []string, err error) 
 	return nil, nil
 }
 
-// lookup returns the flag of a name or synonym, nil if there is none.
-func (r *Result) lookup(name string) *flag.Flag {
-	return r.flags.Lookup(cmp.Or(r.synonyms[name], name))
-}
-
 // normalizeDashes restores the -- of a flag that a word processor has turned into a long dash.
 func (r *Result) normalizeDashes(argument string) string {
 	rest := strings.TrimLeft(argument, "–—")
-	if name, _, _ := strings.Cut(rest, "="); rest != argument && r.lookup(name) != nil {
+	if name, _, _ := strings.Cut(rest, "="); rest != argument && r.flags.Lookup(name) != nil {
 		return "--" + rest
 	}
 	return argument
@@ -202,30 +192,22 @@ func (r *Result) variables(prefix string, environ []string) {
 		variable := Variable(prefix, name)
 		known[variable], list = name, append(list, variable)
 	}
-	for synonym, name := range r.synonyms {
-		known[Variable(prefix, synonym)] = name
-	}
 	given := r.given()
-	values := map[string]string{} // of the variables read so far
+	seen := map[string]bool{}
 	for _, v := range environ {
 		variable, value, _ := strings.Cut(v, "=")
 		if !strings.HasPrefix(variable, prefix+"_") || isKubernetesVariable(prefix, variable, value) {
 			continue
 		}
-		if _, seen := values[variable]; seen { // the first duplicate wins, as with os.Getenv
+		if seen[variable] { // the first duplicate wins, as with os.Getenv
 			continue
 		}
-		values[variable] = value
+		seen[variable] = true
 		name, ok := known[variable]
-		other := r.origins[name].Variable
 		switch {
 		case !ok:
 			r.add("environment variable %s names no setting%s", variable, didYouMeanOrHelp(variable, list))
 		case value == "" || given[name]:
-		case other != "": // the environment has no order that could decide between a name and its synonym
-			if value != values[other] {
-				r.add("environment variables %s and %s are the same setting, with different values: remove one", other, variable)
-			}
 		case hasComment(value):
 			r.mistake(name, Origin{Variable: variable}, fmt.Sprintf(
 				" %q: a variable cannot have a comment: remove it, or put a value with # in quotes", redact.URL(value)))

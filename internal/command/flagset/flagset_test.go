@@ -44,7 +44,7 @@ func normalize(args, environ []string) (values, *flagset.Result, error) {
 	f.BoolVar(&v.yes, "yes", false, "")
 	f.StringVar(&v.config, "config", "", "")
 	r, err := flagset.Parse(f, args, flagset.Sources{
-		Prefix: "APP", Environ: environ, File: "config", Synonyms: map[string]string{"old": "a-text"},
+		Prefix: "APP", Environ: environ, File: "config",
 	})
 	if err != nil {
 		return v, nil, err
@@ -312,30 +312,5 @@ func TestSavedFile(t *testing.T) {
 	if _, _, err := normalize([]string{"--config", "no-such-file"}, nil); err == nil ||
 		!strings.HasPrefix(err.Error(), "--config: open no-such-file") {
 		t.Errorf("%v", err)
-	}
-}
-
-// TestSynonyms: the source decides which value wins, whichever name it uses.
-func TestSynonyms(t *testing.T) {
-	for _, tt := range []struct{ args, environ, file string }{
-		{"--old right", "APP_A_TEXT=wrong", "a-text wrong"},
-		{"—old=right", "", ""},
-		{"--a-text right", "APP_OLD=wrong APP_A_TEXT=other", "old wrong"},
-		{"--a-text wrong --old right", "", ""},
-		{"", "APP_OLD=right", "a-text wrong"},
-		{"", "APP_A_TEXT=right", "old wrong"},
-		{"", "APP_A_TEXT= APP_OLD=right", ""},
-		{"", "APP_A_TEXT=right APP_OLD=right", ""},
-		{"", "", "a-text wrong\nold right"},
-		{"", "", "APP_OLD=right"},
-	} {
-		v, _, err := normalize(append(conf(t, tt.file), strings.Fields(tt.args)...), strings.Fields(tt.environ))
-		if err != nil || v.text != "right" {
-			t.Errorf("%q: the value is %q, error %v", tt, v.text, err)
-		}
-	}
-	_, _, err := normalize(nil, []string{"APP_OLD=a", "APP_A_TEXT=b"})
-	if err == nil || !strings.Contains(err.Error(), "APP_OLD and APP_A_TEXT are the same setting") {
-		t.Errorf("two variables with different values: %v", err)
 	}
 }

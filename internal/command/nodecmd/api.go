@@ -10,6 +10,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/apiserver"
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
 	"github.com/ringfleet/ringfleet/internal/tokenfile"
+	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // apiSettings are the settings for the API for back ends and operators.
@@ -18,6 +19,7 @@ type apiSettings struct {
 	tokens    string
 	cert, key string
 	rate      float64
+	limits    invitation.Limits
 }
 
 const (
@@ -37,6 +39,12 @@ func (a *apiSettings) register(f *flag.FlagSet) {
 		"PEM `file` with the certificate of the API; read again when it changes; default: no TLS")
 	f.StringVar(&a.key, "api-tls-key-file", "", "PEM `file` with the key of api-tls-cert-file")
 	f.Float64Var(&a.rate, "api-rate", 100, "requests per second of one token; more than 0")
+	f.Float64Var(&a.limits.SendRate, "api-send-rate", 0,
+		"calls per second that the API may place as one user; 0: 100, or send-rate if that is higher or was lowered")
+	f.IntVar(&a.limits.SendBurst, "api-send-burst", 0,
+		"burst of calls that the API may place as one user; 0: 1000, or send-burst if that is higher or was lowered")
+	f.IntVar(&a.limits.MaxOutgoing, "api-max-outgoing", 0,
+		"live invitations that the API may have as one user; 0: 1000, or max-outgoing if that is higher or was lowered")
 }
 
 // resolve returns the API's configuration, or nil if there is no API. development says that the node does not
@@ -52,8 +60,6 @@ func (a *apiSettings) resolve(development bool) (*ringfleet.APIConfig, error) {
 		return nil, nil //nolint:nilnil // no API
 	case a.address == auto && open && !development:
 		return nil, nil //nolint:nilnil // no API: no client could use it
-	case open && !development:
-		return nil, errors.New("api-address needs api-tokens-file, because auth is not development")
 	case a.rate <= 0:
 		return nil, fmt.Errorf("api-rate is %v: want more than 0", a.rate)
 	}
@@ -67,7 +73,7 @@ func (a *apiSettings) resolve(development bool) (*ringfleet.APIConfig, error) {
 			return nil, err
 		}
 	}
-	config := &ringfleet.APIConfig{Address: a.address, TokensFile: a.tokens, Rate: a.rate}
+	config := &ringfleet.APIConfig{Address: a.address, TokensFile: a.tokens, Rate: a.rate, CallerLimits: a.limits}
 	if a.address == auto {
 		config.Address = apiAddress
 	}

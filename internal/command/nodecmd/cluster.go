@@ -13,7 +13,6 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/cluster/membership"
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
-	"github.com/ringfleet/ringfleet/internal/command/guide"
 	"github.com/ringfleet/ringfleet/internal/command/version"
 	"github.com/ringfleet/ringfleet/internal/files/textfile"
 )
@@ -40,13 +39,15 @@ type clusterSettings struct {
 const off = "off"
 
 func (c *clusterSettings) register(f *flag.FlagSet) {
-	f.StringVar(&c.name, "cluster-name", "ringfleet", "`name` of the cluster; nodes of other clusters are rejected")
+	d := defaults().Cluster
+	f.StringVar(&c.name, "cluster-name", d.Name, "`name` of the cluster; nodes of other clusters are rejected")
 	f.StringVar(&c.namespace, "cluster-namespace", "",
 		"Kubernetes `namespace` of the cluster; nodes of other namespaces are rejected, nodes without one are not")
 	f.StringVar(&c.zone, "zone", "",
 		"availability `zone` of this node; copies of its state go to another zone; default: the variable POD_ZONE")
-	flagset.Text(f, &c.gossip, "gossip-address", "127.0.0.1:7946",
-		"`IP:port` where nodes find each other (UDP and TCP); off: a single node", off)
+	flagset.Text(f, &c.gossip, "gossip-address", auto,
+		"`IP:port` where nodes find each other (UDP and TCP); off: a single node; auto: "+d.GossipAddress+" if auth is "+
+			"development or a setting is for a cluster, otherwise off", off, auto)
 	f.StringVar(&c.gossipAdvertise, "gossip-advertise", "",
 		"`IP:port` at which other nodes reach gossip-address; default: gossip-address or, if that is all interfaces, "+
 			"this machine's address on the route to the nodes to join")
@@ -55,10 +56,10 @@ func (c *clusterSettings) register(f *flag.FlagSet) {
 			"when it changes")
 	f.StringVar(&c.join, "join", "",
 		"comma-separated `places` to find other nodes: IP:port, name:port, file:PATH with one a line")
-	f.DurationVar(&c.joinTimeout, "join-timeout", 5*time.Second,
+	f.DurationVar(&c.joinTimeout, "join-timeout", 0,
 		"how long to wait for a node in join before serving alone (the node keeps retrying), "+
-			"and for another node with this name to stop; more than 0")
-	f.StringVar(&c.peer, "peer-address", "127.0.0.1:7947", "`host:port` for the messages of other nodes")
+			"and for another node with this name to stop; 0: a minute if join has a DNS name, otherwise 5s")
+	f.StringVar(&c.peer, "peer-address", d.PeerAddress, "`host:port` for the messages of other nodes")
 	f.StringVar(&c.peerAdvertise, "peer-advertise", "",
 		"`host:port` at which other nodes reach peer-address; default: peer-address")
 	f.StringVar(&c.cert, "peer-tls-cert-file", "",
@@ -70,7 +71,7 @@ func (c *clusterSettings) register(f *flag.FlagSet) {
 	f.BoolVar(&c.balance, "balance", true,
 		"move devices without a call to other nodes while this one has more than its share of connections")
 	f.BoolVar(&c.insecure, "insecure-cluster", false,
-		"allow gossip and peer addresses beyond loopback without gossip keys or peer certificates")
+		"allow a cluster without gossip keys or peer certificates, on a network that only its nodes can reach")
 }
 
 // podZone returns the zone that the Kubernetes manifests pass. Its variable lacks the usual prefix, because older
@@ -84,17 +85,27 @@ func podZone(environ []string) string {
 	return ""
 }
 
+// chooseGossip replaces the gossip address auto. A production node does not gossip unless a setting asks for a cluster,
+// because it would need keys for that.
+func (c *clusterSettings) chooseGossip(development bool) {
+	d := defaults().Cluster
+	wantsCluster := development || c.insecure || c.peer != d.PeerAddress || c.resolveAlone() != nil
+	switch {
+	case c.gossip == auto && wantsCluster:
+		c.gossip = d.GossipAddress
+	case c.gossip == auto || c.gossip == "":
+		c.gossip = off
+	}
+}
+
 // resolve returns the configuration of the cluster, nil for a single node. The error lists all mistakes. node is the
 // node's name.
 func (c *clusterSettings) resolve(node string) (*ringfleet.ClusterConfig, error) {
-	if c.gossip == "" || c.gossip == off {
+	if c.gossip == off {
 		return nil, c.resolveAlone()
 	}
 	keys, err := c.keys()
 	errs := []error{err, c.addresses()}
-	if c.joinTimeout <= 0 {
-		errs = append(errs, fmt.Errorf("join-timeout is %v: want more than 0", c.joinTimeout))
-	}
 	tls, err := c.tls()
 	errs = append(errs, err)
 	if err := errors.Join(errs...); err != nil {
@@ -104,7 +115,7 @@ func (c *clusterSettings) resolve(node string) (*ringfleet.ClusterConfig, error)
 		Name: c.name, Namespace: c.namespace, PeerAddress: c.peer, PeerAdvertise: c.peerAdvertise, TLS: tls,
 		ClientAdvertise: c.clientAdvertise, JoinTimeout: c.joinTimeout, Build: version.Build(), NoBalance: !c.balance,
 		GossipAddress: c.gossip, GossipAdvertise: c.gossipAdvertise, Join: flagset.Split(c.join), GossipKeys: keys,
-		Zone: c.zone,
+		Zone: c.zone, Insecure: c.insecure,
 	}
 	member := membership.Config{
 		Cluster: config.Name, Namespace: c.namespace, Name: node, Bind: c.gossip, Advertise: c.gossipAdvertise,
@@ -143,17 +154,12 @@ func (c *clusterSettings) resolveAlone() error {
 	return errors.Join(errs...)
 }
 
-// addresses checks that addresses other than loopback are protected.
+// addresses checks the form of the addresses.
 func (c *clusterSettings) addresses() error {
 	var errs []error
 	if _, err := netip.ParseAddrPort(c.gossip); err != nil {
 		errs = append(errs,
 			fmt.Errorf("gossip-address %q: want IP:port, such as 0.0.0.0:7946 or [::]:7946, or off", c.gossip))
-	} else if !isLoopback(c.gossip) && c.keysFile == "" && !c.insecure {
-		errs = append(errs,
-			fmt.Errorf("gossip-address %q is not on loopback, and without keys anyone who reaches it can join: give all nodes "+
-				"the same --gossip-keys-file (a key: openssl rand -base64 32), or, on a network of their own, --insecure-cluster",
-				c.gossip))
 	}
 	if _, err := netip.ParseAddrPort(c.gossipAdvertise); err != nil && c.gossipAdvertise != "" {
 		errs = append(errs, fmt.Errorf("gossip-advertise %q: want IP:port", c.gossipAdvertise))
@@ -163,13 +169,6 @@ func (c *clusterSettings) addresses() error {
 	}
 	if _, _, err := net.SplitHostPort(c.peer); err != nil {
 		errs = append(errs, fmt.Errorf("peer-address: %w", err))
-	} else if !isLoopback(c.peer) && c.cert == "" && !c.insecure {
-		errs = append(errs,
-			fmt.Errorf("peer-address %q is not on loopback, and without certificates anyone who reaches it can read or "+
-				"forge messages: "+
-				"give each node --peer-tls-cert-file, --peer-tls-key-file and --peer-tls-ca-file (%s), or, on a network of "+
-				"their own, "+
-				"--insecure-cluster", c.peer, guide.Page("operators/cluster.md")))
 	}
 	return errors.Join(errs...)
 }

@@ -39,13 +39,13 @@ func TestWrongClusterSettings(t *testing.T) {
 		{"--gossip-keys-file " + empty, "has no key"},
 		{"--gossip-address localhost:7946", "want IP:port"},
 		{"--gossip-address :7946", "want IP:port"},
-		{"--gossip-address 0.0.0.0:7946", "--gossip-keys-file"},
-		{"--gossip-address 0.0.0.0:7946", "--insecure-cluster"},
-		{"--gossip-address 192.0.2.1:7946 " + strings.Join(testcert.PeerFlags(t, "ringfleet-node"), " "), "without keys"},
+		{"--gossip-address 0.0.0.0:7946", "gossip-keys-file"},
+		{"--gossip-address 0.0.0.0:7946", "insecure-cluster"},
+		{"--gossip-address 192.0.2.1:7946 " + strings.Join(testcert.PeerFlags(t, "ringfleet-node"), " "), "has no keys"},
 		{"--gossip-advertise nowhere", "nowhere"},
 		{"--peer-advertise 192.0.2.1", "missing port"},
 		{"--peer-address nonsense", "nonsense"},
-		{"--peer-address :7947", "--peer-tls-cert-file"},
+		{"--peer-address :7947", "peer-tls-cert-file"},
 		{"--peer-address 192.0.2.1:7947 --gossip-keys-file " + key, "without certificates"},
 		{"--peer-tls-cert-file cert.pem", "peer-tls-key-file is missing"},
 		{"--peer-tls-cert-file cert.pem --peer-tls-key-file key.pem", "peer-tls-ca-file is missing"},
@@ -54,17 +54,16 @@ func TestWrongClusterSettings(t *testing.T) {
 		{strings.Join(testcert.PeerFlags(t, "another-name"), " "), "ringfleet-node"},
 		{"--join a:b:c", "a:b:c"},
 		{"--join 127.0.0.1:7946,file:", "file:"},
-		{"--join-timeout 0s", "join-timeout"},
+		{"--join-timeout -1s", "join-timeout"},
 		{"--cluster-name " + strings.Repeat("c", 65), "65 bytes"},
 		{"--gossip-address off --join 127.0.0.1:7946", "join is for nodes of a cluster"},
 		{"--gossip-address off --gossip-keys-file " + key, "gossip-address is off"},
-		{"--drain-spread -1s", "drain-spread"},
 		{"--nodes 17", "want 1 to 16"},
 		{"--nodes 2 --gossip-address off", "could not find each other"},
 		{"--nodes 2 --admin-address :9090", "admin-address"},
 		{"--nodes 2 --client-advertise example.com:80", "advertise the same"},
 	} {
-		code, stdout, stderr := command(strings.Fields(tt.args)...)
+		code, stdout, stderr := command(strings.Fields("config check " + tt.args)...)
 		if code != exitUsage || !strings.HasPrefix(stderr, "node: ") || !strings.Contains(stderr, tt.want) || stdout != "" {
 			t.Errorf("node %s: status %d, %q, %q; want 2 and a reason with %q", tt.args, code, stdout, stderr, tt.want)
 		}

@@ -6,7 +6,6 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"maps"
 	"net"
 	"strings"
 	"time"
@@ -16,10 +15,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
 	"github.com/ringfleet/ringfleet/internal/command/guide"
 	"github.com/ringfleet/ringfleet/internal/files/redact"
-	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
 	"github.com/ringfleet/ringfleet/internal/web/acme"
-	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
 // envPrefix is the prefix of the environment variables. For example, --client-address is RINGFLEET_CLIENT_ADDRESS.
@@ -47,7 +43,7 @@ type settings struct {
 	relay           relaySettings
 	liveKit         liveKitSettings
 	ticketKeysFile  string
-	insecureAdmin   bool
+	limits          limitSettings
 	pages           bool
 	api             apiSettings
 	trace           traceSettings
@@ -101,11 +97,15 @@ func help(program string) string {
 		guide.Page("operators/cluster.md")).Replace(usage)
 }
 
+// defaults returns the node's defaults, which are also the defaults of the settings.
+func defaults() ringfleet.Config {
+	return ringfleet.Config{Cluster: &ringfleet.ClusterConfig{}}.WithDefaults()
+}
+
 // register declares every setting.
 func (s *settings) register(f *flag.FlagSet) {
-	d := session.DefaultConfig
-	n, u, g := &s.node, &s.node.Session, &s.node.Gateway
-	f.StringVar(&n.Name, "name", "node", "`name` of the node, stable over restarts")
+	n, d := &s.node, defaults()
+	f.StringVar(&n.Name, "name", d.Name, "`name` of the node, stable over restarts")
 	f.StringVar(&n.ClientAddress, "client-address", "127.0.0.1:8080",
 		"`host:port` for clients; an empty host is every interface")
 	f.StringVar(&n.AdminAddress, "admin-address", "127.0.0.1:9090",
@@ -121,7 +121,7 @@ func (s *settings) register(f *flag.FlagSet) {
 	f.BoolVar(&n.AdminOpenMetrics, "admin-open-metrics", false, "show /metrics without a token")
 	f.BoolVar(&s.pages, "pages", true,
 		"serve pages for browsers: the nodes' state at admin-address and, with auth development, phones at client-address")
-	f.BoolVar(&s.insecureAdmin, "insecure-admin", false,
+	f.BoolVar(&n.InsecureAdmin, "insecure-admin", false,
 		"allow an admin-address beyond loopback without admin-tokens-file")
 	s.cluster.register(f)
 	s.events.register(f)
@@ -132,75 +132,32 @@ func (s *settings) register(f *flag.FlagSet) {
 	f.IntVar(&s.nodes, "nodes", 0,
 		"for development: start this `number` of nodes on this machine, as one cluster; 0: only this one")
 	s.tokens.register(f)
-	flagset.Choice(f, &s.policy, "device-policy", "single",
-		"single: a new login logs the other device out; multi: all devices ring", "single", "multi")
-	f.DurationVar(&u.Timers.NoResponse, "no-response", d.Timers.NoResponse,
+	flagset.Choice(f, &s.policy, "device-policy", "multi",
+		"multi: all devices ring; single: a new login logs the other device out, and ends its call", "multi", "single")
+	f.DurationVar(&n.Timers.NoResponse, "no-response", d.Timers.NoResponse,
 		"time for a callee's device to acknowledge; 0: the default")
-	f.DurationVar(&u.Timers.Expire, "expire", d.Timers.Expire, "time to answer, from the acknowledgement; 0: the default")
-	f.DurationVar(&u.Timers.AcceptWindow, "accept-window", d.Timers.AcceptWindow,
+	f.DurationVar(&n.Timers.Expire, "expire", d.Timers.Expire, "time to answer, from the acknowledgement; 0: the default")
+	f.DurationVar(&n.Timers.AcceptWindow, "accept-window", d.Timers.AcceptWindow,
 		"time for the caller's device to confirm an accept; 0: the default")
-	f.DurationVar(&u.Timers.Grace, "grace", d.Timers.Grace, "time for a disconnected device to reconnect; 0: the default")
-	f.DurationVar(&u.Timers.Linger, "linger", d.Timers.Linger,
+	f.DurationVar(&n.Timers.Grace, "grace", d.Timers.Grace, "time for a disconnected device to reconnect; 0: the default")
+	f.DurationVar(&n.Timers.Linger, "linger", d.Timers.Linger,
 		"time for which the outcome of an invitation is kept for disconnected devices; 0: the default")
-	f.DurationVar(&n.CallGrace, "call-grace", invitation.DefaultCallGrace,
+	f.DurationVar(&n.CallGrace, "call-grace", d.CallGrace,
 		"time for a device in a call to reconnect, before the call ends as lost; 0: the default")
-	f.DurationVar(&n.NoMediaTimeout, "no-media-timeout", 0,
+	f.DurationVar(&s.limits.noMediaTimeout, "no-media-timeout", d.NoMediaTimeout,
 		"time after which a call ends if all members are connected and report that their media has stopped; 0: never")
 	f.StringVar(&s.ticketKeysFile, "ticket-keys-file", "",
 		"`file` with the keys that let calls outlast their nodes, in base64, one a line; the first one signs; default: "+
-			"derived from gossip-keys-file or links-key-file")
+			"derived from gossip-keys-file or links-key-file; without these a single node keeps a key in spool-dir")
 	f.BoolVar(&n.PresenceActivity, "presence-activity", false,
 		"let presence queries say who is in a call or has do-not-disturb, to the users who may invite that user")
 	f.BoolVar(&n.PeerMessages, "peer-messages", false,
 		"let users who may invite each other send texts without a call; on with auth development, unless it is set")
-	f.IntVar(&s.node.MaxOutcomes, "max-outcomes", 100_000,
-		"ended invitations that the node stores for missed calls and the API; 0: the default; negative: none, so no "+
-			"missed calls")
-	f.IntVar(&u.MaxDevices, "max-devices", d.MaxDevices, "devices of a user (policy multi); 0: the default")
-	f.IntVar(&u.MaxOutgoing, "max-outgoing", d.MaxOutgoing,
-		"live outgoing invitations of a user on one node; 0: the default")
-	f.IntVar(&u.MaxIncoming, "max-incoming", d.MaxIncoming, "live incoming invitations of a user; 0: the default")
-	f.IntVar(&u.MaxPerCaller, "max-incoming-per-caller", d.MaxPerCaller,
-		"live incoming invitations of a user from one caller; 0: the default")
-	f.Float64Var(&u.SendRate, "send-rate", d.SendRate, "sends per second of a user on one node, sustained; 0: the default")
-	f.IntVar(&u.SendBurst, "send-burst", d.SendBurst, "burst of sends per user on one node; 0: the default")
-	f.IntVar(&u.PairRate, "pair-rate", 0, "sends per minute from one user to one callee, on one node; 0: no limit")
-	f.Float64Var(&u.API.SendRate, "api-send-rate", 0,
-		"calls per second that the API may place as one user; 0: 100, or send-rate if that is higher or was lowered")
-	f.IntVar(&u.API.SendBurst, "api-send-burst", 0,
-		"burst of calls that the API may place as one user; 0: 1000, or send-burst if that is higher or was lowered")
-	f.IntVar(&u.API.MaxOutgoing, "api-max-outgoing", 0,
-		"live invitations that the API may have as one user; 0: 1000, or max-outgoing if that is higher or was lowered")
-	f.IntVar(&g.MaxConnections, "max-connections", 0, "connections of the node; 0: as many as ulimit -n allows")
-	f.IntVar(&g.MaxPerAddress, "max-connections-per-address", 0, "connections from one address; 0: no limit")
-	f.IntVar(&g.LoginRate, "login-rate", 5_000, "logins per second of the node; 0: the default")
-	f.IntVar(&g.LoginRatePerAddress, "login-rate-per-address", 0,
-		"logins per second from one address, with a burst of ten times that; 0: no limit")
-	f.IntVar(&g.LoginRatePerUser, "login-rate-per-user", 2,
-		"logins per second of one user, with a burst of ten times that; 0: no limit")
-	f.IntVar(&g.PresenceRate, "presence-rate", 2,
-		"presence, missed-call and do-not-disturb requests per second of one user, with a burst of ten times that; 0: no "+
-			"presence queries")
-	f.IntVar(&g.FrameRate, "frame-rate", 100,
-		"frames per second of a connection, sustained; 0: the default, which grows with max-incoming and max-outgoing")
-	f.IntVar(&g.FrameBurst, "frame-burst", 3_000,
-		"burst of frames per connection; 0: the default, which grows with max-incoming and max-outgoing")
-	f.IntVar(&g.MaxFrame, "max-frame", 128<<10, "`bytes` of the largest frame a client may send; 0: the default")
-	f.DurationVar(&g.MaxDelay, "max-queue-delay", 100*time.Millisecond,
-		"queueing delay above which new sends are rejected with UNAVAILABLE; 0: the default; negative: no limit")
-	f.DurationVar(&g.LoginTimeout, "login-timeout", 10*time.Second, "time for a new connection to log in; 0: the default")
-	f.DurationVar(&g.ExpiryWarning, "token-expiry-warning", time.Minute,
-		"how long before its token expires a client is asked for a new one; 0: the default")
-	f.DurationVar(&g.PingInterval, "ping-interval", 25*time.Second,
-		"interval of pings, which keep connections open through proxies; 0: the default")
-	f.DurationVar(&g.IdleTimeout, "idle-timeout", 60*time.Second,
-		"time without a frame after which a connection is closed; 0: the default")
+	s.limits.register(f, n)
 	flagset.Choice(f, &s.logLevel, "log-level", "info", "debug, info, warn or error", "debug", "info", "warn", "error")
 	flagset.Choice(f, &s.logFormat, "log-format", "text", "text or json", "text", "json")
-	f.DurationVar(&g.DrainTime, "drain-spread", 3*time.Second,
-		"time over which a node that shuts down disconnects its clients; 0: as fast as it can")
-	f.DurationVar(&s.shutdownTimeout, "shutdown-timeout", 30*time.Second,
-		"time limit of the shutdown on SIGTERM or SIGINT; more than 0")
+	f.DurationVar(&s.shutdownTimeout, "shutdown-timeout", 10*time.Minute,
+		"time limit of the shutdown on SIGTERM or SIGINT, which only a node with many calls needs; more than 0")
 	f.DurationVar(&s.clockOffset, "wall-clock-offset", 0, "for tests: offset of this node's wall clock; 0: none")
 	f.BoolVar(&s.check, "check", false, "check the settings, start nothing")
 	f.String("config", "", "`file` with settings, one a line: name value, or name = value")
@@ -220,11 +177,9 @@ func parse(args, environ []string) (*settings, error) {
 func (s *settings) read(f *flag.FlagSet, args, environ []string, resolve func(failed bool) error) error {
 	f.SetOutput(io.Discard)
 	s.flags, s.store.stateDirectory = f, stateDirectoryIn(environ)
-	synonyms := maps.Clone(renamed.Settings) // a relay lacks most of these settings
-	maps.DeleteFunc(synonyms, func(_, name string) bool { return f.Lookup(name) == nil })
 	var err error
 	s.origins, err = flagset.Parse(f, args, flagset.Sources{
-		Prefix: envPrefix, Environ: environ, File: "config", Synonyms: synonyms, Lists: listSettings,
+		Prefix: envPrefix, Environ: environ, File: "config", Lists: listSettings,
 	})
 	if err != nil {
 		return err
@@ -238,26 +193,20 @@ func (s *settings) read(f *flag.FlagSet, args, environ []string, resolve func(fa
 // resolve turns the settings into the node's configuration. The error lists all mistakes. If failed is set, parse has
 // already found mistakes, and resolve starts nothing.
 func (s *settings) resolve(failed bool) error {
-	s.node.Name = cmp.Or(s.node.Name, "node")
-	s.node.Session.Policy = map[string]session.Policy{"single": session.Single, "multi": session.Multi}[s.policy]
-	var errs []error
-	s.node.DemoPage, s.node.AdminNoPage = s.pages && s.tokens.mode == "development", !s.pages
-	if s.tokens.mode == "development" && s.origins.Origin("peer-messages") == (flagset.Origin{}) {
+	development := s.tokens.mode == "development"
+	s.node.Name = cmp.Or(s.node.Name, defaults().Name)
+	s.node.SingleDevice = s.policy == "single"
+	s.node.DemoPage, s.node.AdminNoPage = s.pages && development, !s.pages
+	if development && s.origins.Origin("peer-messages") == (flagset.Origin{}) {
 		s.node.PeerMessages = true
 	}
-	errs = append(errs, s.checkShutdownTimeout())
-	if s.node.Gateway.PresenceRate == 0 {
-		s.node.Gateway.PresenceRate = -1 // in the gateway, 0 would mean the default
-	}
-	if s.node.Gateway.DrainTime < 0 {
-		errs = append(errs, fmt.Errorf("drain-spread is %v: want 0 or more", s.node.Gateway.DrainTime))
-	}
+	s.limits.resolve(&s.node)
 	if offset := s.clockOffset; offset != 0 {
 		s.node.WallClock = func() time.Time { return time.Now().Add(offset) }
 	}
-	// A queue has to hold two frames.
-	s.node.Gateway.QueueBytes = max(s.node.Gateway.WithDefaults().QueueBytes, 2*s.node.Gateway.MaxFrame)
 	s.logger()
+	errs := []error{s.checkShutdownTimeout()}
+	s.cluster.chooseGossip(development || s.nodes > 0)
 	cluster, err := s.cluster.resolve(s.node.Name)
 	s.node.Cluster = cluster
 	if cluster == nil {
@@ -266,25 +215,41 @@ func (s *settings) resolve(failed bool) error {
 	errs = append(errs, err)
 	s.node.TicketKeys, err = readKeys("ticket-keys-file", s.ticketKeysFile)
 	errs = append(errs, err)
-	s.node.API, err = s.api.resolve(s.tokens.mode == "development")
+	s.node.API, err = s.api.resolve(development)
 	errs = append(errs, err, checkListen("client-address", s.node.ClientAddress),
 		checkListen("admin-address", s.node.AdminAddress), s.resolveACME())
 	errs = append(errs, s.trace.resolve(&s.node), s.resolveAuth(), s.edge.resolve(&s.node), s.invite.resolve(&s.node),
-		s.resolveICE(), s.liveKit.resolve(&s.node), s.checkNodes(), s.checkAdmin())
-	errs = append(errs, s.push.resolve(&s.node), s.store.resolve(&s.node, s.push.file != ""))
-	errs = append(errs, s.store.resolveDeployment(&s.node), s.store.resolveSpool(&s.node))
+		s.resolveICE(), s.liveKit.resolve(&s.node), s.checkNodes(), s.push.resolve(&s.node))
+	isLoneServer := !development && s.cluster.gossip == off
+	errs = append(errs, s.store.resolve(&s.node, isLoneServer || s.push.file != ""))
+	errs = append(errs, s.store.resolveDeployment(&s.node), s.store.resolveSpool(&s.node, isLoneServer))
 	failed = failed || errors.Join(errs...) != nil
 	s.node.Events, err = s.events.resolve(failed || s.check || s.nodes > 0)
-	if s.events.setsBacklog() && s.node.HistoryRetention == 0 {
+	if s.events.setsBacklog() && !keepsHistory(&s.node) {
 		s.store.warnings = append(s.store.warnings,
-			"events-backlog and events-save-content have no effect: events wait in the store only with history-retention")
+			"events-backlog and events-save-content have no effect: events wait in the store only with a history")
 	}
-	errs = append(errs, err)
-	errs = append(errs, s.resolvePushLinks())
-	if s.node.Gateway.Authenticator == nil {
-		s.node.Gateway.Authenticator = auth.Development{} // lets Check pass; errs already has the mistake
+	errs = append(errs, err, s.resolvePushLinks())
+	return errors.Join(append(errs, s.checkNode(errors.Join(errs...) != nil))...)
+}
+
+// checkNode returns the mistakes that the node finds in its configuration. incomplete says that a mistake has left some
+// fields empty. The node would report these fields as missing, although the operator has set them.
+func (s *settings) checkNode(incomplete bool) error {
+	node := s.node
+	if incomplete {
+		const standIn = "only-for-this-check"
+		node.NoStore = node.Store == nil
+		node.DeploymentID = cmp.Or(node.DeploymentID, standIn)
+		node.TicketKeys = append(node.TicketKeys, []byte(standIn))
 	}
-	return errors.Join(append(errs, withSettingNames(s.node.Check()))...)
+	if node.Authenticator == nil {
+		node.Authenticator = auth.HostOnly{}
+	}
+	if s.tokens.mode == "development" {
+		node.Authenticator = auth.Development{}
+	}
+	return withSettingNames(node.Check())
 }
 
 func (s *settings) checkShutdownTimeout() error {
@@ -305,27 +270,6 @@ func checkListen(name, address string) error {
 	}
 	if err != nil {
 		return fmt.Errorf("%s %q: want host:port, such as 127.0.0.1:8080, or :8080 for every interface", name, address)
-	}
-	return nil
-}
-
-// checkAdmin checks that the operator address is protected.
-func (s *settings) checkAdmin() error {
-	n := &s.node
-	if n.AdminTokenFile != "" {
-		if err := n.CheckAdminTokens(); err != nil {
-			return fmt.Errorf("admin-tokens-file: %w", err)
-		}
-		return nil
-	}
-	if n.AdminOpenMetrics {
-		return errors.New("admin-open-metrics needs admin-tokens-file: without it every path is open")
-	}
-	if n.AdminAddress != "" && !isLoopback(n.AdminAddress) && !s.insecureAdmin && checkListen("", n.AdminAddress) == nil {
-		return fmt.Errorf("admin-address %q is not on loopback, and without tokens anyone who reaches it can see the "+
-			"cluster and change "+
-			"its members: set --admin-tokens-file (a line: oncall * TOKEN; a token: openssl rand -hex 32), or, on a network of "+
-			"its own, --insecure-admin", n.AdminAddress)
 	}
 	return nil
 }

@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringfleet/ringfleet/invitation/session"
+	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // command runs a command that ends before it starts a node.
@@ -46,14 +46,14 @@ func TestWrongSettings(t *testing.T) {
 		{"--expire 900ms", "1s to 10m0s"},
 		{"--linger 11m", "1s to 10m0s"},
 		{"--name no/name", `name "no/name"`},
-		{"--device-policy both", "want single or multi"},
+		{"--device-policy both", "want multi or single"},
 		{"--auth none", "want development or jwt"},
 		{"--auth jwt", "token-public-keys-file, token-secret-file or token-jwks-url"},
 		{"--auth jwt --token-secret-file no-such-file", "no-such-file"},
 		{"--auth jwt --token-public-keys-file no-such-file", "no-such-file"},
 		{"--auth jwt --token-jwks-url http://issuer.example/keys", "want https"},
 		{"--auth jwt --token-jwks-url keys.json", "not the URL"},
-		{"--auth jwt --token-jwks-url https://issuer.example/keys --token-jwks-keep 1m", "want longer"},
+		{"--auth jwt --token-jwks-url https://issuer.example/keys", "token-jwks-url needs token-issuer"},
 		{"--token-jwks-url https://issuer.example/keys", "auth is development"},
 		{"--client-tls-cert-file cert.pem", "want both"},
 		{"--client-tls-key-file key.pem", "want both"},
@@ -76,22 +76,21 @@ func TestWrongSettings(t *testing.T) {
 		{"--links-url x --links-key-file " + writeFile(t, "links", strings.Repeat("k", 44)), `--links-url "x": want http`},
 		{"--links-url http://a --links-key-file " + writeFile(t, "short", "c2hvcnQ="), "--links-key-file has 5 bytes"},
 		{"--webhook-url http://127.0.0.1:1", "webhook-secret-file is missing"},
-		{"--admin-address :9090", "--admin-tokens-file"},
-		{"--admin-address 192.0.2.1:9090", "--insecure-admin"},
+		{"--admin-address :9090", "admin-tokens-file"},
+		{"--admin-address 192.0.2.1:9090", "insecure-admin"},
 		{"--admin-tokens-file no-such-file", "no-such-file"},
-		{"--admin-open-metrics", "admin-tokens-file"},
 		{"--log-level loud", "want debug, info, warn or error"},
 		{"--log-format xml", "want text or json"},
 		{"--shutdown-timeout 0s", "shutdown-timeout"},
 		{"--max-devices -1", "max-devices is -1"},
 		{"--send-rate -1", "send-rate is -1"},
-		{"--max-frame 100", "max-frame is 100"},
+		{"--pair-rate -5", "pair-rate is -5: want 1 or more, or 0 for no limit"},
 		{"--max-connections -1", "max-connections is -1"},
 		{"--ping-interval 60s --idle-timeout 30s", "ping-interval 1m0s is not below idle-timeout 30s"},
 		{"--login-timeout 2h", "login-timeout is 2h0m0s"},
 		{"--config no-such-file", "no-such-file"},
 	} {
-		code, stdout, stderr := command(strings.Fields(tt.args)...)
+		code, stdout, stderr := command(strings.Fields("config check " + tt.args)...)
 		if code != exitUsage || !strings.HasPrefix(stderr, "node: ") || !strings.Contains(stderr, tt.want) || stdout != "" {
 			t.Errorf("node %s: status %d, %q, %q; want 2 and a reason with %q", tt.args, code, stdout, stderr, tt.want)
 		}
@@ -103,7 +102,7 @@ func TestAllMistakesAtOnce(t *testing.T) {
 	path := writeFile(t, "node.conf", "# mistakes\nexpire 30\nmax-devices = -1\norigins app.example.com\n")
 	t.Setenv("RINGFLEET_CONFIG", path)
 	t.Setenv("RINGFLEET_SEND_RATE", "0,5")
-	t.Setenv("RINGFLEET_MAX_FRAME", "100")
+	t.Setenv("RINGFLEET_LOGIN_RATE", "-100")
 	_, _, stderr := command("--device-policy", "both", "--linger", "11m", "--cluster-name", strings.Repeat("c", 65),
 		"--webhook-events", "sent")
 	for _, want := range []string{
@@ -112,8 +111,8 @@ func TestAllMistakesAtOnce(t *testing.T) {
 		"\n" + path + ":3: max-devices is -1: want 1 or more\n",
 		"\n" + path + ":4: origins: ",
 		"\nRINGFLEET_SEND_RATE: send-rate \"0,5\": want a number with a point",
-		"\nRINGFLEET_MAX_FRAME: max-frame is 100: want 16384 to 16777216 bytes\n",
-		"\n--device-policy \"both\": want single or multi\n",
+		"\nRINGFLEET_LOGIN_RATE: login-rate is -100: want 1 or more\n",
+		"\n--device-policy \"both\": want multi or single\n",
 		"\n--linger is 11m0s: want 1s to 10m0s\n",
 		"\n--cluster-name has 65 bytes; at most 64\n",
 		"\nwebhook-secret-file and webhook-events are for webhook-url, which is missing\n",
@@ -235,7 +234,7 @@ func TestConfigPrint(t *testing.T) {
 		"--expire", "4s", "--cluster-name", "= a # b", "--webhook-url", "https://a.example/", "--webhook-url",
 		"https://b.example",
 		"--webhook-secret-file", writeFile(t, "secret", firstSecret), "--auth", "jwt", "--token-jwks-url",
-		"https://issuer.example", "--origins", "https://a.example,https://b.example",
+		"https://issuer.example", "--token-issuer", "me", "--origins", "https://a.example,https://b.example",
 	}
 	code, printed, stderr := command(append([]string{"config", "print"}, args...)...)
 	if code != exitOK || stderr != "" {
@@ -303,7 +302,7 @@ func TestWrongFile(t *testing.T) {
 // TestPrecedence sets three settings. The first is in the file, the environment and a flag. The second is in two of
 // these sources, and the third only in the file.
 func TestPrecedence(t *testing.T) {
-	config := writeFile(t, "node.conf", "# timers\nexpire 2s\nlinger 2s\ngrace 2s\ndevice-policy multi\n")
+	config := writeFile(t, "node.conf", "# timers\nexpire 2s\nlinger 2s\ngrace 2s\ndevice-policy single\n")
 	t.Setenv("RINGFLEET_CONFIG", config)
 	t.Setenv("RINGFLEET_EXPIRE", "3s")
 	t.Setenv("RINGFLEET_LINGER", "3s")
@@ -311,9 +310,9 @@ func TestPrecedence(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	u := s.node.Session
+	u := s.node
 	if u.Timers.Expire != 4*time.Second || u.Timers.Linger != 3*time.Second || u.Timers.Grace != 2*time.Second ||
-		u.Timers.NoResponse != session.DefaultConfig.Timers.NoResponse || u.Policy != session.Multi {
+		u.Timers.NoResponse != invitation.DefaultTimers.NoResponse || !u.SingleDevice {
 		t.Errorf("the settings are %+v", u)
 	}
 }
@@ -330,7 +329,7 @@ func TestCheck(t *testing.T) {
 			"--check", "--client-address", ":8080", "--auth", "jwt", "--token-public-keys-file", keys(t), "--token-issuer", "me",
 		},
 		{"--check", "--auth", "jwt", "--token-secret-file", writeFile(t, "secret", strings.Repeat("s", 32)+"\n")},
-		{"--check", "--auth", "jwt", "--token-jwks-url", "https://issuer.example/keys"},
+		{"--check", "--auth", "jwt", "--token-jwks-url", "https://issuer.example/keys", "--token-issuer", "me"},
 		{"--check", "--trusted-proxies", "10.0.0.0/8, 192.0.2.1,fd00::1", "--proxy-header", "forwarded", "--origins", "*"},
 		{"--check", "--admin-address", ":9090", "--insecure-admin"},
 		{

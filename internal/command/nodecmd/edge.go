@@ -56,9 +56,7 @@ func (s *edgeSettings) resolve(node *ringfleet.Config) error {
 	}
 	if s.proxies != "" {
 		trusted, err := prefixes(s.proxies)
-		if err == nil {
-			node.Gateway.ClientAddress, err = gateway.BehindProxies(trusted, s.proxyHeader)
-		}
+		node.TrustedProxies, node.ProxyHeader = trusted, s.proxyHeader
 		errs = append(errs, err)
 	} else if s.proxyHeader != gateway.XForwardedFor {
 		errs = append(errs, errors.New("proxy-header needs trusted-proxies"))
@@ -68,7 +66,7 @@ func (s *edgeSettings) resolve(node *ringfleet.Config) error {
 			errs = append(errs, fmt.Errorf("origins: %w", err))
 			continue
 		}
-		node.Gateway.Origins = append(node.Gateway.Origins, origin)
+		node.Origins = append(node.Origins, origin)
 	}
 	return errors.Join(errs...)
 }
@@ -92,9 +90,6 @@ func prefixes(text string) ([]netip.Prefix, error) {
 		p, err := parsePrefix(entry)
 		if err != nil {
 			return nil, fmt.Errorf("trusted-proxies: %q: want addresses like 10.0.0.0/8, 192.0.2.1 or fd00::/8", entry)
-		}
-		if p.Bits() == 0 {
-			return nil, fmt.Errorf("trusted-proxies: %s matches every address, so any client could forge its address", entry)
 		}
 		list = append(list, p.Masked())
 	}

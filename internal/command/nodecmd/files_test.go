@@ -32,7 +32,7 @@ type savedFile struct {
 // login returns whether the node accepts a token.
 func login(token string) func(*settings) error {
 	return func(s *settings) error {
-		_, err := s.node.Gateway.Authenticator.Authenticate(context.Background(), auth.Request{Token: token})
+		_, err := s.node.Authenticator.Authenticate(context.Background(), auth.Request{Token: token})
 		return err
 	}
 }
@@ -46,7 +46,7 @@ func want(what string, ok bool) error {
 
 func savedFiles(t *testing.T) map[string]savedFile {
 	t.Helper()
-	claims := jwt.MapClaims{"sub": "alice", "exp": time.Now().Add(time.Hour).Unix()}
+	claims := jwt.MapClaims{"aud": "ringfleet", "sub": "alice", "exp": time.Now().Add(time.Hour).Unix()}
 	public, private, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
 		t.Fatal(err)
@@ -106,7 +106,7 @@ func savedFiles(t *testing.T) map[string]savedFile {
 			func(s *settings) error { return want("the key", string(s.node.Events.Links.Key) == key) },
 		},
 		"admin tokens": {adminTokens, "--admin-tokens-file FILE", false, func(s *settings) error {
-			return s.node.CheckAdminTokens()
+			return s.node.Check()
 		}},
 		"API tokens": {"push read " + boss + "\n", "--api-tokens-file FILE", false, func(s *settings) error {
 			return want("the API", s.node.API != nil)
@@ -119,7 +119,7 @@ func savedFiles(t *testing.T) map[string]savedFile {
 			"# of the node\nexpire 7s\nname n\ndevice-policy multi\nevents-content\n", "--config FILE", false,
 			func(s *settings) error {
 				return want("the settings",
-					s.node.Session.Timers.Expire == 7*time.Second && s.node.Name == "n" && s.policy == "multi" && s.events.content)
+					s.node.Timers.Expire == 7*time.Second && s.node.Name == "n" && s.policy == "multi" && s.events.content)
 			},
 		},
 	}
@@ -168,6 +168,7 @@ func TestBinarySecret(t *testing.T) {
 			continue
 		}
 		token, err := jwt.NewWithClaims(jwt.SigningMethodHS256, jwt.MapClaims{
+			"aud": "ringfleet",
 			"sub": "a", "exp": time.Now().Add(time.Hour).Unix(),
 		}).SignedString([]byte(secret))
 		if err != nil {

@@ -40,7 +40,7 @@ func (s *iceSettings) register(f *flag.FlagSet) {
 	s.hosted.register(f)
 }
 
-// resolve sets the configuration's ICE.
+// resolve sets the configuration's TURN.
 func (s *iceSettings) resolve(node *ringfleet.Config) error {
 	if s.config.TTL == 0 {
 		return fmt.Errorf("turn-credential-ttl is 0s: %w", ice.ErrTTL)
@@ -58,7 +58,7 @@ func (s *iceSettings) resolve(node *ringfleet.Config) error {
 	if err := s.openSecret(node.Logger); err != nil {
 		return err
 	}
-	servers, err := ice.New(s.config)
+	_, err := ice.New(s.config)
 	switch {
 	case errors.Is(err, ice.ErrNoSecret):
 		return fmt.Errorf("ice-servers: %w: want turn-secret-file, too; name the servers of a hosted service in "+
@@ -70,10 +70,7 @@ func (s *iceSettings) resolve(node *ringfleet.Config) error {
 	case err != nil:
 		return fmt.Errorf("ice-servers: %w", err)
 	}
-	node.Gateway.ICE = servers.Configuration
-	if s.config.Hook != nil {
-		node.Gateway.FetchICE = servers.Fetch
-	}
+	node.TURN = s.config
 	return nil
 }
 

@@ -4,6 +4,9 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/ringfleet/ringfleet/ice"
+	"github.com/ringfleet/ringfleet/invitation"
 )
 
 func TestTURNSecretIsRotated(t *testing.T) {
@@ -13,7 +16,7 @@ func TestTURNSecretIsRotated(t *testing.T) {
 		t.Fatal(err)
 	}
 	pseudonym := func() string {
-		_, name, _ := strings.Cut(s.node.Gateway.ICE("alice").Servers[1].Username, ":")
+		_, name, _ := strings.Cut(iceServers(t, s)[1].Username, ":")
 		return name
 	}
 	first := pseudonym()
@@ -45,7 +48,7 @@ func TestFixedTURNCredentials(t *testing.T) {
 			t.Fatal(err)
 		}
 		err := s.ice.reload()
-		if got := s.node.Gateway.ICE("alice").Servers[0].Credential; got != step[1] {
+		if got := iceServers(t, s)[0].Credential; got != step[1] {
 			t.Errorf("%q: got %s and %v", step[0], got, err)
 		}
 	}
@@ -80,4 +83,14 @@ func TestWrongICESettings(t *testing.T) {
 			t.Errorf("%v: got %v, want %q", args, err, reason)
 		}
 	}
+}
+
+// iceServers returns the servers that the node gives to a user.
+func iceServers(t *testing.T, s *settings) []invitation.ICEServer {
+	t.Helper()
+	servers, err := ice.New(s.node.TURN)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return servers.Configuration("alice").Servers
 }

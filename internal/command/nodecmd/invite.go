@@ -27,7 +27,8 @@ func (s *inviteSettings) register(f *flag.FlagSet) {
 	f.StringVar(&s.secretFile, "may-invite-secret-file", "",
 		"`file` with the secret (whsec_…) that signs requests to may-invite-url; during a rotation, put the old secret "+
 			"on a second line")
-	f.DurationVar(&s.timeout, "may-invite-timeout", time.Second, "timeout of requests to may-invite-url; more than 0")
+	f.DurationVar(&s.timeout, "may-invite-timeout", defaults().HookTimeout,
+		"timeout of requests to may-invite-url; more than 0")
 	f.BoolVar(&s.batch, "may-invite-batch", false,
 		"ask may-invite-url about all users of a presence query in one request; the back end must know the field callees")
 	flagset.Choice(f, &s.unanswered, "may-invite-unanswered", "refuse",
@@ -44,10 +45,10 @@ func (s *inviteSettings) resolve(node *ringfleet.Config) error {
 	if s.url != "" {
 		backend, err := s.backend()
 		if err == nil {
-			node.Gateway.Decide, node.Gateway.HookTimeout = backend.Decide, s.timeout
-			node.Gateway.AllowUndecided = s.unanswered == "allow"
+			node.Decide, node.HookTimeout = backend.Decide, s.timeout
+			node.AllowUndecided = s.unanswered == "allow"
 			if s.batch {
-				node.Gateway.MaySee = backend.MaySee
+				node.MaySee = backend.MaySee
 			}
 		}
 		errs = append(errs, err)

@@ -34,7 +34,7 @@ func TestMayInviteSettings(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	g := s.node.Gateway
+	g := s.node
 	if g.HookTimeout != 2*time.Second || !g.AllowUndecided {
 		t.Errorf("%v to answer, without an answer allowed: %v", g.HookTimeout, g.AllowUndecided)
 	}

@@ -87,7 +87,7 @@ func TestJSONLog(t *testing.T) {
 	for _, record := range records(t, output) {
 		byMessage[record["msg"]] = record
 	}
-	if r := byMessage["shutting down"]; r["timeout_ms"] != 30_000.0 || r["timeout"] != 30e9 {
+	if r := byMessage["shutting down"]; r["timeout_ms"] != 600_000.0 || r["timeout"] != 600e9 {
 		t.Errorf("got %v, want timeout_ms, and the deprecated timeout", r)
 	}
 	if r := byMessage["api"]; r["took_ms"] == nil || r["target"] != user || strings.ContainsAny(output, "\u202e\u009b") {

@@ -8,7 +8,6 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"log/slog"
 	"net"
 	"os"
 	"os/signal"
@@ -22,7 +21,6 @@ import (
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
 	"github.com/ringfleet/ringfleet/internal/command/guide"
 	"github.com/ringfleet/ringfleet/internal/command/version"
-	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
 )
 
 // Main runs the command with the arguments and the environment of the process, and then exits. program is the name that
@@ -109,24 +107,6 @@ func (s *settings) serve(ctx context.Context, stdout io.Writer, restore func()) 
 	log := s.node.Logger
 	s.captureStandardLog()
 	s.logWarnings()
-	hint := func(flags string) []slog.Attr { return renamed.WithOldKeys(slog.String("hint", flags)) }
-	if s.tokens.mode == "development" {
-		log.LogAttrs(ctx, slog.LevelWarn, "development authentication is on: clients on this machine may log in as any user",
-			hint("--auth jwt")...)
-	}
-	if s.cluster.insecure && s.node.Cluster != nil {
-		log.LogAttrs(ctx, slog.LevelWarn,
-			"insecure-cluster is set: anyone who reaches the gossip and peer addresses can join the cluster",
-			hint("--gossip-keys-file, --peer-tls-cert-file, --peer-tls-key-file and --peer-tls-ca-file")...)
-	}
-	if s.insecureAdmin && s.node.AdminTokenFile == "" {
-		log.LogAttrs(ctx, slog.LevelWarn,
-			"insecure-admin is set: anyone who reaches the admin address can see the cluster and change its members",
-			hint("--admin-tokens-file")...)
-	}
-	if s.api.isUnencrypted(s.node.API) {
-		log.LogAttrs(ctx, slog.LevelWarn, unencryptedAPI, hint("--api-tls-cert-file and --api-tls-key-file")...)
-	}
 	s.logPush(log)
 	if err := s.api.listen(s.node.API); err != nil {
 		return err
@@ -144,7 +124,7 @@ func (s *settings) serve(ctx context.Context, stdout io.Writer, restore func()) 
 	gc, limit := tuneMemory()
 	node, err := StartNode(s.node)
 	if err != nil {
-		return s.explainAddressInUse(err)
+		return s.explainAddressInUse(withSettingNames(err))
 	}
 	stopACME, err := s.startACME(node)
 	if err != nil {

@@ -8,6 +8,24 @@ import (
 
 // fieldSettings maps the fields in errors about a configuration to their settings.
 var fieldSettings = map[string]string{
+	"AdminAddress":                      "admin-address",
+	"AdminTokenFile":                    "admin-tokens-file",
+	"ClientAddress":                     "client-address",
+	"Cluster.GossipAddress":             "gossip-address",
+	"Cluster.GossipKeys":                "gossip-keys-file",
+	"Cluster.Insecure":                  "insecure-cluster",
+	"Cluster.JoinTimeout":               "join-timeout",
+	"Cluster.PeerAddress":               "peer-address",
+	"Cluster.TLS":                       "peer-tls-cert-file, peer-tls-key-file and peer-tls-ca-file",
+	"InsecureAdmin":                     "insecure-admin",
+	"LoginRatePerUser":                  "login-rate-per-user",
+	"NoStore":                           "store to off",
+	"SpoolDir":                          "spool-dir",
+	"TicketKeys":                        "ticket-keys-file",
+	"TrustedProxies":                    "trusted-proxies",
+	"auth.Issuer":                       "token-issuer",
+	"auth.JWKS":                         "token-jwks-url",
+	"ringfleet.Off":                     "0",
 	"CallGrace":                         "call-grace",
 	"NoMediaTimeout":                    "no-media-timeout",
 	"DeploymentID":                      "deployment-id",
@@ -19,35 +37,30 @@ var fieldSettings = map[string]string{
 	"MaxOutcomes":                       "max-outcomes",
 	"Name":                              "name",
 	"Push.Apps":                         "push-apps-file",
-	"Session.API.MaxOutgoing":           "api-max-outgoing",
-	"Session.API.SendBurst":             "api-send-burst",
-	"Session.API.SendRate":              "api-send-rate",
-	"Session.MaxDevices":                "max-devices",
-	"Session.MaxIncoming":               "max-incoming",
-	"Session.MaxOutgoing":               "max-outgoing",
-	"Session.MaxPerCaller":              "max-incoming-per-caller",
-	"Session.PairRate":                  "pair-rate",
-	"Session.SendBurst":                 "send-burst",
-	"Session.SendRate":                  "send-rate",
-	"Session.Timers.AcceptWindow":       "accept-window",
-	"Session.Timers.Expire":             "expire",
-	"Session.Timers.Grace":              "grace",
-	"Session.Timers.Linger":             "linger",
-	"Session.Timers.NoResponse":         "no-response",
+	"API.CallerLimits.MaxOutgoing":      "api-max-outgoing",
+	"API.CallerLimits.SendBurst":        "api-send-burst",
+	"API.CallerLimits.SendRate":         "api-send-rate",
+	"MaxDevices":                        "max-devices",
+	"UserLimits.MaxIncoming":            "max-incoming",
+	"UserLimits.MaxOutgoing":            "max-outgoing",
+	"MaxIncomingPerCaller":              "max-incoming-per-caller",
+	"UserLimits.PairRate":               "pair-rate",
+	"UserLimits.SendBurst":              "send-burst",
+	"UserLimits.SendRate":               "send-rate",
+	"Timers.AcceptWindow":               "accept-window",
+	"Timers.Expire":                     "expire",
+	"Timers.Grace":                      "grace",
+	"Timers.Linger":                     "linger",
+	"Timers.NoResponse":                 "no-response",
 	"Store":                             "store",
 	"events.Batch":                      "batch",
 	"events.Links.Base":                 "links-url",
 	"events.Links.Key":                  "links-key-file",
-	"gateway.ExpiryWarning":             "token-expiry-warning",
-	"gateway.FrameBurst":                "frame-burst",
-	"gateway.FrameRate":                 "frame-rate",
 	"gateway.IdleTimeout":               "idle-timeout",
 	"gateway.LoginRate":                 "login-rate",
 	"gateway.LoginRatePerAddress":       "login-rate-per-address",
-	"gateway.LoginRatePerUser":          "login-rate-per-user",
 	"gateway.LoginTimeout":              "login-timeout",
 	"gateway.MaxConnections":            "max-connections",
-	"gateway.MaxFrame":                  "max-frame",
 	"gateway.MaxPerAddress":             "max-connections-per-address",
 	"gateway.PingInterval":              "ping-interval",
 	"relay.Address":                     "relay-address",
@@ -68,7 +81,11 @@ var fieldSettings = map[string]string{
 	"membership.the gateway address":    "client-advertise",
 }
 
-var fieldPattern = regexp.MustCompile(`^the [a-z]+( address)?|\b[A-Z][A-Za-z]+(\.[A-Z][A-Za-z]+)*`)
+var (
+	packagePattern = regexp.MustCompile(`^[a-z]+$`)
+	// fieldPattern also matches a whole path, so that a directory with the name of a field stays as it is.
+	fieldPattern = regexp.MustCompile(`^the [a-z]+( address)?|\S*[/\\]\S*|\b[A-Z][A-Za-z]+(\.[A-Z][A-Za-z]+)*`)
+)
 
 // withSettingNames returns the errors about a configuration with settings' names in place of fields.
 func withSettingNames(err error) error {
@@ -83,6 +100,9 @@ func withSettingNames(err error) error {
 		return nil
 	}
 	pkg, text, _ := strings.Cut(err.Error(), ": ")
+	if !packagePattern.MatchString(pkg) {
+		pkg, text = "", err.Error()
+	}
 	found := false
 	text = fieldPattern.ReplaceAllStringFunc(text, func(field string) string {
 		for _, key := range []string{field, pkg + "." + field} {

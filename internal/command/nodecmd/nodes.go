@@ -41,7 +41,7 @@ func (s *settings) checkNodes() error {
 	}
 	c := &s.cluster
 	want(s.nodes > 0 && s.nodes <= maxNodes, "%d: want 1 to %d, or 0 for this node only", s.nodes, maxNodes)
-	want(c.gossip != "" && c.gossip != off, "gossip-address is off: the nodes could not find each other")
+	want(c.gossip != off, "gossip-address is off: the nodes could not find each other")
 	for _, a := range []struct{ name, address string }{
 		{"client-address", s.node.ClientAddress},
 		{"admin-address", s.node.AdminAddress},

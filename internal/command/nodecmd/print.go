@@ -16,9 +16,6 @@ import (
 // print writes the settings in use as a file for --config, each with its origin. It shows no secrets, because secrets
 // are in files and URLs are redacted.
 func (s *settings) print(w io.Writer) error {
-	// The flags point to these fields. Fill in the defaults so that print shows them instead of 0.
-	s.node.Session, s.node.Gateway = s.node.Session.WithDefaults(), s.node.Gateway.WithDefaults()
-	s.node.Gateway.PresenceRate = max(s.node.Gateway.PresenceRate, 0) // resolve has turned 0 into -1
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	s.flags.VisitAll(func(fl *flag.Flag) {
 		if slices.Contains([]string{"config", "check", "version"}, fl.Name) {
@@ -52,7 +49,7 @@ func (s *settings) print(w io.Writer) error {
 }
 
 // emptyIsDefault has the settings whose empty value means the default.
-var emptyIsDefault = []string{"cluster-name", "events-source", "nats-subject", "token-user-claim"}
+var emptyIsDefault = []string{"cluster-name", "events-source", "nats-subject", "token-audience", "token-user-claim"}
 
 // effectiveValue returns a flag's value, or its default if the value stands for the default.
 func effectiveValue(fl *flag.Flag) string {

@@ -97,6 +97,13 @@ func start(t *testing.T, args ...string) *process {
 	return p
 }
 
+// startWithTokens is start for a production node.
+func startWithTokens(t *testing.T, args ...string) *process {
+	t.Helper()
+	keys := writeFile(t, "gossip-keys", gossipKey('k', 32))
+	return start(t, append([]string{"--auth", "jwt", "--store", "off", "--gossip-keys-file", keys}, args...)...)
+}
+
 // startAndReadAddresses starts the process, and reads its addresses from its output.
 func (p *process) startAndReadAddresses(count int) {
 	p.t.Helper()
@@ -241,7 +248,7 @@ func TestTokens(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := start(t, "--auth", "jwt", "--token-public-keys-file", writeFile(t, "keys.pem", publicPEM(t, public)),
+	p := startWithTokens(t, "--token-public-keys-file", writeFile(t, "keys.pem", publicPEM(t, public)),
 		"--token-audience", "rings")
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()

@@ -1,7 +1,6 @@
 package nodecmd
 
 import (
-	"crypto/rand"
 	"errors"
 	"flag"
 	"fmt"
@@ -40,8 +39,11 @@ func (s *pushSettings) resolve(node *ringfleet.Config) (err error) {
 	return nil
 }
 
+// developmentLinksKey is no secret, because anybody may log in to a development node as any user.
+const developmentLinksKey = "the key of the links of development nodes"
+
 // resolvePushLinks checks that pushes have links. With development authentication only this machine may connect, so the
-// node's own address is the default. Each node then checks its own links, and needs no shared key.
+// node's own address is the default. The key is fixed, so that links and tickets outlast a restart.
 func (s *settings) resolvePushLinks() error {
 	n := &s.node
 	if len(n.Push.Apps) == 0 || n.Events.Links != nil {
@@ -52,7 +54,7 @@ func (s *settings) resolvePushLinks() error {
 		scheme = "https://"
 	}
 	// The links are set even with an error, so that Config.Check does not report the same mistake again.
-	n.Events.Links = &events.Links{Base: scheme + n.ClientAddress, Key: []byte(rand.Text() + rand.Text())}
+	n.Events.Links = &events.Links{Base: scheme + n.ClientAddress, Key: []byte(developmentLinksKey)}
 	_, port, _ := net.SplitHostPort(n.ClientAddress)
 	local := s.tokens.mode == "development" && isLoopback(n.ClientAddress) && port != "0"
 	if local || s.events.linksURL != "" || s.events.linksFile != "" { // resolveLinks has reported any mistake

@@ -18,7 +18,6 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/events"
-	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/ice"
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
@@ -48,8 +47,7 @@ events-content          # a boolean without a value is true
 ~~~
 
 Times have a unit (~30s~, ~1m30s~). ~ringfleet config check~ lists each mistake and where it is.
-~ringfleet config print~ shows each value in use and its source. Some settings also have
-[an old name](../upgrading.md#new-names).
+~ringfleet config print~ shows each value in use and its source.
 
 Write a list on one line, with commas. If a setting has two lines, the last line wins, and both the check and the log
 warn about it. Only ~webhook-url~ may be repeated.
@@ -127,10 +125,10 @@ func writeMetrics(t *testing.T, out io.Writer) {
 	node, err := ringfleet.Start(ringfleet.Config{
 		Collectors: []prometheus.Collector{turn.Collector(), hook.Collector()},
 
-		Store:   testdb.SQLite(t),
-		LiveKit: &ringfleet.LiveKitConfig{URL: "ws://livekit.invalid", Key: "key", Secret: strings.Repeat("s", 32)},
-		Cluster: &ringfleet.ClusterConfig{PeerAddress: "127.0.0.1:0", GossipAddress: "127.0.0.1:0"},
-		Gateway: gateway.Config{Authenticator: auth.Development{}},
+		Store:         testdb.SQLite(t),
+		LiveKit:       &ringfleet.LiveKitConfig{URL: "ws://livekit.invalid", Key: "key", Secret: strings.Repeat("s", 32)},
+		Cluster:       &ringfleet.ClusterConfig{PeerAddress: "127.0.0.1:0", GossipAddress: "127.0.0.1:0"},
+		Authenticator: auth.Development{},
 		Events: events.Config{
 			Sinks: []events.SinkConfig{{Name: "nowhere", Sink: discardSink{}}},
 			Links: &events.Links{Base: "https://ring.example", Key: make([]byte, 32)},

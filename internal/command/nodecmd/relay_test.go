@@ -25,7 +25,6 @@ import (
 
 	"github.com/ringfleet/ringfleet/ice"
 	"github.com/ringfleet/ringfleet/internal/relayprobe"
-	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
 	"github.com/ringfleet/ringfleet/internal/verify/testport"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -178,7 +177,7 @@ func TestRelayURLs(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		servers := s.node.Gateway.ICE("alice").Servers
+		servers := iceServers(t, s)
 		const want = "[stun:H:3478] [turn:H:3478?transport=udp turn:H:3478?transport=tcp turns:H:443?transport=tcp]"
 		if got := fmt.Sprint(servers[0].URLs, servers[1].URLs); got != strings.ReplaceAll(want, "H", host) {
 			t.Errorf("got %s", got)
@@ -212,12 +211,6 @@ func TestWrongRelaySettings(t *testing.T) {
 			if _, err := read(append(good, arg), nil); err == nil || !strings.Contains(err.Error(), reason) {
 				t.Errorf("%s: got %v, want %q", arg, err, reason)
 			}
-		}
-	}
-	for old, name := range renamed.Settings {
-		config := writeFile(t, "config", old+" 1")
-		if s, err := parseRelay(append(good, "--config", config), nil); err == nil && s.flags.Lookup(name) == nil {
-			t.Errorf("the relay accepts the node's setting %s", old)
 		}
 	}
 }

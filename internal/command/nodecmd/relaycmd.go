@@ -68,7 +68,9 @@ func parseRelay(args, environ []string) (*settings, error) {
 		"the nodes' setting of this name; the previous secret is accepted for so long after a rotation; 0: the default")
 	return s, s.read(f, args, environ, func(bool) error {
 		s.logger()
-		return errors.Join(s.checkShutdownTimeout(), checkListen("admin-address", s.node.AdminAddress), s.checkAdmin(),
+		access := observe.CheckAccess(s.node.AdminAddress, s.node.AdminTokenFile, s.node.InsecureAdmin)
+		return errors.Join(s.checkShutdownTimeout(), checkListen("admin-address", s.node.AdminAddress),
+			withSettingNames(access),
 			s.edge.resolve(&s.node), s.ice.openSecret(s.node.Logger), s.resolveRelay())
 	})
 }
@@ -121,7 +123,7 @@ func (s *settings) relayAdmin(ctx context.Context) (admin observe.Admin, err err
 		registry.MustRegister(observe.CertificateExpiry("relay", cert.NotAfter))
 		registry.MustRegister(observe.CertificateStart("relay", cert.NotBefore))
 	}
-	admin = observe.Admin{Gatherer: registry, OpenMetrics: s.node.AdminOpenMetrics, NoPage: true}
+	admin = observe.Admin{Gatherer: registry, OpenMetrics: s.node.AdminOpenMetrics, NoPage: true, Insecure: s.node.InsecureAdmin}
 	admin.Ready = func() error {
 		if ctx.Err() != nil {
 			return errors.New("draining")

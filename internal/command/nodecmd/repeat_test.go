@@ -18,7 +18,7 @@ func TestRepeatedSettings(t *testing.T) {
 		"trusted-proxies 10.0.0.0/8\n\ntrusted-proxies 192.0.2.1":      "trusted-proxies FIRST,SECOND",
 		"webhook-events sent\n\nwebhook-events ended" + hook:           "webhook-events FIRST,SECOND",
 		"nats-url nats://u:sesame@127.0.0.1\n\nnats-url nats://[::1]":  "nats-url FIRST,SECOND",
-		"max-delay 1s\n\nmax-queue-delay 2s":                           "remove one",
+		"max-queue-delay 1s\n\nmax-queue-delay 2s":                     "remove one",
 		"expire 20s\n\nexpire 20s":                                     "",
 		"origins https://a.example\norigins file://,https://a.example": "",
 		"webhook-url https://b.example" + hook:                         "",

@@ -1,6 +1,7 @@
 package nodecmd
 
 import (
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
@@ -36,30 +37,46 @@ type storeSettings struct {
 var notAPath = regexp.MustCompile(`(?i)^(none|no|false|0|null|nil|disabled?|undefined|on|yes|true|1|default|` +
 	`:?memory:?|sqlite3?|postgres(ql)?)$|\$[{(\w]|%\w+%|\{\{|^<.*>$|:\d+(/|$)`)
 
-// retentionValue is a flag.Value for a duration that may be in days or years.
+// retentionValue is a flag.Value for Config.HistoryRetention. The duration may be in days or years.
 type retentionValue time.Duration
 
-// String implements flag.Value. It writes hours, so that earlier versions can read the output of config print.
-func (r *retentionValue) String() string { return time.Duration(*r).String() }
+// String implements flag.Value.
+func (r *retentionValue) String() string {
+	if *r == 0 {
+		return auto
+	}
+	return max(time.Duration(*r), 0).String()
+}
 
 // Set implements flag.Value.
 func (r *retentionValue) Set(text string) error {
+	if strings.EqualFold(text, auto) {
+		*r = 0
+		return nil
+	}
 	d, err := days.Parse(text)
-	*r = retentionValue(d)
+	*r = retentionValue(cmp.Or(d, ringfleet.Off))
 	return err
+}
+
+func keepsHistory(node *ringfleet.Config) bool {
+	return node.Store != nil && node.HistoryRetention != ringfleet.Off
 }
 
 func (s *storeSettings) register(f *flag.FlagSet, node *ringfleet.Config) {
 	flagset.Text(f, &s.location, "store", auto,
 		"`database` for push registrations, do-not-disturb and history: a postgres:// URL, or the path of an SQLite file; "+
-			"off: none; auto: "+defaultStore+" if push or history needs it, otherwise none", off, auto)
+			"off: none; auto: "+defaultStore+" for a single node with auth jwt, and with push or history-retention; a "+
+			"cluster with auth jwt must choose", off, auto)
 	f.Var((*retentionValue)(&node.HistoryRetention), "history-retention",
-		"`duration` for which the store keeps the history of calls, such as 30d or 1y (m is minutes); 0: no history")
+		"`duration` for which the store keeps the history of calls, such as 30d or 1y (m is minutes); 0: no history; "+
+			"auto: 30d, but a store that was used with another retention keeps all its records")
 	f.StringVar(&node.HistoryConfirm, "history-confirm", "",
 		"comma-separated `changes` from the node's warnings, to apply a lower history-retention, events-age or "+
 			"events-backlog at once, or to take over the store or a spool file of another cluster or deployment")
 	f.StringVar(&s.deployment, "deployment-id", "",
-		"`id` of this deployment, the same on all nodes; a store that remembers it rejects other deployments; default: none")
+		"`id` of this deployment, the same on all nodes, by which the store rejects other deployments; needed for "+
+			"PostgreSQL; default: a random id in a file beside the SQLite file")
 	f.StringVar(&s.deploymentFile, "deployment-id-file", "", "`file` with the value of deployment-id")
 	flagset.Text(f, &s.spoolDir, "spool-dir", auto,
 		"`directory` in which records wait while the store fails, on a disk that outlasts the node; auto: none in a "+
@@ -80,18 +97,20 @@ func stateDirectoryIn(environ []string) string {
 
 // resolveSpool runs after resolve. The default prefers a directory that does not depend on the setting store, because
 // that setting may be the mistake.
-func (s *storeSettings) resolveSpool(node *ringfleet.Config) (err error) {
+func (s *storeSettings) resolveSpool(node *ringfleet.Config, isLoneServer bool) (err error) {
 	switch {
 	case s.spoolDir != auto && s.spoolDir != "":
 		node.SpoolDir, err = filepath.Abs(s.spoolDir)
-		if node.HistoryRetention == 0 {
-			s.warnings = append(s.warnings, "spool-dir has no effect: records wait there only with history-retention")
+		if !keepsHistory(node) && !isLoneServer {
+			s.warnings = append(s.warnings, "spool-dir has no effect: records wait there only with a history")
 		}
 	case node.Cluster != nil && !isLoopback(node.Cluster.GossipAddress):
 		// Other machines have replicas, and this disk may vanish with the node.
 	case s.stateDirectory != "":
 		node.SpoolDir = s.stateDirectory
 	case node.Store != nil && node.Store.Dialect() == store.PostgreSQL:
+		node.SpoolDir, err = os.Getwd()
+	case node.Store == nil && isLoneServer: // for the key of tickets
 		node.SpoolDir, err = os.Getwd()
 	}
 	if err != nil {
@@ -116,8 +135,8 @@ func (s *storeSettings) resolveDeployment(node *ringfleet.Config) error {
 	return nil
 }
 
-// resolve sets the node's store, without connecting or creating a file. needed says that a feature other than history
-// needs a store.
+// resolve sets the node's store, without connecting or creating a file. needed says that the store auto is a file
+// even without history-retention.
 func (s *storeSettings) resolve(node *ringfleet.Config, needed bool) (err error) {
 	if r := node.HistoryRetention; r >= time.Minute && r < time.Hour { // a new database has no retention to compare with
 		s.warnings = append(s.warnings, fmt.Sprintf("history-retention: calls are kept for only %s: "+
@@ -125,6 +144,7 @@ func (s *storeSettings) resolve(node *ringfleet.Config, needed bool) (err error)
 	}
 	switch location := s.location; {
 	case location == off || location == "":
+		node.NoStore = true
 	case location == auto:
 		if needed || node.HistoryRetention > 0 {
 			node.Store, err = sqlite.Open(defaultStore)

@@ -152,17 +152,18 @@ func TestDeploymentID(t *testing.T) {
 func TestSpoolDirectory(t *testing.T) {
 	t.Chdir(t.TempDir())
 	here, _ := os.Getwd()
+	state := t.TempDir()
 	const (
 		postgres = "--store postgres://127.0.0.1:1/db"
 		cluster  = postgres + " --gossip-address 0.0.0.0:7946 --insecure-cluster"
 	)
 	for _, c := range []struct{ args, state, want string }{
 		{"--store calls.db", "", ""}, // the node uses the directory of the file
-		{"--store calls.db", "/state:/other", "/state"},
-		{postgres, "/state", "/state"},
+		{"--store calls.db", state + ":/other", state},
+		{postgres, state, state},
 		{postgres, "", here},
-		{cluster, "/state", ""},
-		{cluster + " --spool-dir .", "/state", here},
+		{cluster, state, ""},
+		{cluster + " --spool-dir .", state, here},
 	} {
 		s, err := parse(strings.Fields(c.args+" --history-retention 1d"), []string{"STATE_DIRECTORY=" + c.state})
 		if err != nil {

@@ -37,7 +37,7 @@ func TestInitWritesValidSettings(t *testing.T) {
 			t.Fatal(err)
 		}
 		if s.acme.Domain != "xn--anrfe-mva.example.com" || s.node.API.ClientTLS == nil || s.node.Cluster != nil ||
-			flags != nil && (s.acme.Email != flags[1] || len(s.node.Gateway.Origins) != 2) {
+			flags != nil && (s.acme.Email != flags[1] || len(s.node.Origins) != 2) {
 			t.Errorf("the node has misread\n%s", files["node/settings"])
 		}
 		if info, _ := os.Stat(folder); info.Mode().Perm() != 0o700 {
@@ -77,7 +77,7 @@ func TestInitForPrivateNetworkWithoutPages(t *testing.T) {
 	folder := t.TempDir()
 	initFolder(t, folder, "--domain", "calls.internal", "--acme-url", "https://127.0.0.1:1", "--origins", "")
 	s, err := parse([]string{"--config", folder + "/node/settings", "--check"}, nil)
-	if err != nil || len(s.node.Gateway.Origins) != 0 {
+	if err != nil || len(s.node.Origins) != 0 {
 		t.Errorf("want valid settings without origins: %v", err)
 	}
 }

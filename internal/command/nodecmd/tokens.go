@@ -9,7 +9,6 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
@@ -24,8 +23,6 @@ type tokenSettings struct {
 	publicKeys string
 	secret     string
 	jwks       string
-	refresh    time.Duration
-	keep       time.Duration
 	issuer     string
 	audience   string
 	claim      string
@@ -49,12 +46,9 @@ func (s *tokenSettings) register(f *flag.FlagSet) {
 		"`file` with the HS256 secret, 32 bytes or more; read again when it changes (auth jwt)")
 	f.StringVar(&s.jwks, "token-jwks-url", "",
 		"`URL` where the tokens' issuer publishes its keys, a JSON Web Key Set (auth jwt)")
-	f.DurationVar(&s.refresh, "token-jwks-refresh", 10*time.Minute,
-		"interval at which token-jwks-url is fetched again; 0: the default")
-	f.DurationVar(&s.keep, "token-jwks-keep", 24*time.Hour,
-		"time for which the keys of token-jwks-url stay valid while it is unreachable; 0: the default")
-	f.StringVar(&s.issuer, "token-issuer", "", "the iss that tokens must have; default: any")
-	f.StringVar(&s.audience, "token-audience", "", "the aud that tokens must have; default: any")
+	f.StringVar(&s.issuer, "token-issuer", "", "the iss that tokens must have; needed for token-jwks-url; default: any")
+	f.StringVar(&s.audience, "token-audience", auth.DefaultAudience,
+		"the aud that tokens must have; *: any, for an issuer that signs tokens only for this app")
 	f.BoolVar(&s.profiles, "token-profiles", false,
 		"show the claims name and picture of tokens to the other side of each call, and put them into pushes and the history")
 	f.StringVar(&s.claim, "token-user-claim", "sub",
@@ -69,15 +63,13 @@ func (s *tokenSettings) register(f *flag.FlagSet) {
 func (s *settings) resolveAuth() error {
 	t := &s.tokens
 	otherClaim := t.claim != "" && t.claim != "sub"
-	jwt := otherClaim || t.publicKeys+t.secret+t.jwks+t.issuer+t.audience+t.limitsClaim+t.maxLimits != ""
+	otherAudience := t.audience != "" && t.audience != auth.DefaultAudience
+	jwt := otherClaim || otherAudience || t.publicKeys+t.secret+t.jwks+t.issuer+t.limitsClaim+t.maxLimits != ""
 	switch {
 	case t.mode == "development" && jwt:
 		return errors.New("token settings are for --auth jwt, but auth is development")
 	case t.mode == "development":
-		s.node.Gateway.Authenticator = auth.Development{}
-		if err := auth.CheckLoopback(s.node.ClientAddress); err != nil && checkListen("", s.node.ClientAddress) == nil {
-			return fmt.Errorf("client-address: %w", err)
-		}
+		s.node.Authenticator = auth.Development{}
 		return nil
 	case t.publicKeys+t.secret+t.jwks == "":
 		return errors.New("auth jwt needs token-public-keys-file, token-secret-file or token-jwks-url")
@@ -93,9 +85,11 @@ func (s *settings) resolveAuth() error {
 		t.logger.Warn("token-limits-max has a dot, which is read as a decimal point", "entry", entry,
 			"hint", "write a thousand as 1000")
 	}
+	userLimits := s.node.WithDefaults().UserLimits
+	userLimits.PairRate = max(userLimits.PairRate, 0) // without a limit, a token may have any value
 	config := auth.JWTConfig{
 		Issuer: t.issuer, Audience: t.audience, UserClaim: t.claim, Profiles: t.profiles,
-		LimitsClaim: t.limitsClaim, MaxLimits: most.Or(s.node.Session.WithDefaults().Limits()),
+		LimitsClaim: t.limitsClaim, MaxLimits: most.Or(userLimits),
 	}
 	var files []string
 	for _, name := range []string{t.secret, t.publicKeys} {
@@ -110,15 +104,18 @@ func (s *settings) resolveAuth() error {
 		config.Current = t.keys.Get
 	}
 	if t.jwks != "" {
-		t.set, err = auth.NewJWKS(auth.JWKSConfig{URL: t.jwks, Refresh: t.refresh, Keep: t.keep, Logger: s.node.Logger})
+		t.set, err = auth.NewJWKS(auth.JWKSConfig{URL: t.jwks, Logger: s.node.Logger})
 		if err != nil {
-			return fmt.Errorf("token-jwks-url, token-jwks-refresh, token-jwks-keep: %w", err)
+			return fmt.Errorf("token-jwks-url: %w", err)
 		}
 		config.JWKS = t.set
 	}
 	authenticator, err := auth.NewJWT(config)
-	s.node.Gateway.Authenticator = authenticator
-	return err
+	if err != nil {
+		return withSettingNames(err)
+	}
+	s.node.Authenticator = authenticator
+	return nil
 }
 
 // reload reloads the token keys from files and URL.

@@ -45,7 +45,7 @@ func newPair(t *testing.T, id string) pair {
 func (p pair) sign(expires time.Duration) string {
 	p.t.Helper()
 	token := jwt.NewWithClaims(jwt.SigningMethodEdDSA, jwt.MapClaims{
-		"sub": "alice", "exp": time.Now().Add(expires).Unix(),
+		"aud": "ringfleet", "iss": "us", "sub": "alice", "exp": time.Now().Add(expires).Unix(),
 	})
 	token.Header["kid"] = p.id
 	text, err := token.SignedString(p.private)
@@ -80,7 +80,7 @@ func TestKeyRotation(t *testing.T) {
 		}
 	}
 	give(filed)
-	p := start(t, "--auth", "jwt", "--token-public-keys-file", path, "--token-jwks-url", issuer.URL+"/keys")
+	p := startWithTokens(t, "--token-public-keys-file", path, "--token-jwks-url", issuer.URL+"/keys", "--token-issuer", "us")
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Second)
 	defer cancel()
 	login := func(k pair, want error) {
@@ -117,6 +117,7 @@ func TestKeyRotation(t *testing.T) {
 func TestUserClaim(t *testing.T) {
 	secret := strings.Repeat("s", 32)
 	text, err := jwt.NewWithClaims(jwt.SigningMethodHS256, jwt.MapClaims{
+		"aud": "ringfleet",
 		"sub": "6f0c", "username": "alice", "exp": time.Now().Add(time.Hour).Unix(),
 	}).SignedString([]byte(secret))
 	if err != nil {
@@ -129,7 +130,7 @@ func TestUserClaim(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if who, err := s.node.Gateway.Authenticator.Authenticate(t.Context(), auth.Request{Token: text}); err != nil ||
+		if who, err := s.node.Authenticator.Authenticate(t.Context(), auth.Request{Token: text}); err != nil ||
 			who.User != want {
 			t.Errorf("claim %q: %q, %v; want %s", claim, who.User, err, want)
 		}

@@ -13,19 +13,18 @@ import (
 // topics orders the settings for the help and for docs/operators/reference.md. A setting belongs to the first topic
 // that has a pattern for it.
 var topics = []struct{ title, patterns string }{
-	{"What most servers need", "config client-address acme-domain auth token-public-keys-file origins device-policy " +
-		"store log-level"},
+	{"What most servers need", "config client-address acme-domain auth token-public-keys-file origins store log-level"},
 	{"Certificates and proxies", "acme-* client-tls-* trusted-proxies proxy-header"},
 	{"Tokens of users", "token-*"},
-	{"Calls", "no-response expire accept-window grace call-grace no-media-timeout linger peer-messages " +
+	{"Calls", "device-policy no-response expire accept-window grace call-grace no-media-timeout linger peer-messages " +
 		"presence-activity ticket-keys-file may-invite-*"},
 	{"Push notifications", "push-* links-*"},
 	{"Media", "ice-* relay-* turn-* livekit-*"},
 	{"The API, the history and events", "api-* history-* deployment-* spool-dir webhook* nats-* events-*"},
 	{"The cluster", "name nodes zone join* cluster-* gossip-* peer-* client-advertise balance insecure-cluster"},
 	{"Monitoring", "admin-* insecure-admin pages log-* trace-*"},
-	{"Limits", "max-* send-* pair-rate login-* frame-* presence-rate ping-interval idle-timeout"},
-	{"Starting and stopping", "check drain-spread shutdown-timeout wall-clock-offset"},
+	{"Limits", "max-* send-* pair-rate login-* presence-rate ping-interval idle-timeout"},
+	{"Starting and stopping", "check shutdown-timeout wall-clock-offset"},
 }
 
 // A topic is a title with its settings.

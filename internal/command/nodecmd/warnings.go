@@ -13,9 +13,6 @@ import (
 	"github.com/ringfleet/ringfleet/internal/files/textfile"
 )
 
-// unencryptedAPI is the warning about an API that other machines reach over plain HTTP.
-const unencryptedAPI = "the API is served without TLS: tokens can be read on the network"
-
 // assignment matches a line of a .env file or of YAML. The padding of base64 does not match, because nothing follows it.
 var assignment = regexp.MustCompile(`^(?:export +)?[A-Za-z_][\w.-]* *(?:= *[^=\s]|: +\S)`)
 
@@ -47,8 +44,8 @@ func (s *settings) printWarnings(stderr io.Writer, program string) {
 		fmt.Fprintf(stderr, "%s: warning: %s\n", program, w.detail)
 	}
 	if s.api.isUnencrypted(s.node.API) {
-		fmt.Fprintf(stderr, "%s: warning: %s: set api-tls-cert-file and api-tls-key-file, unless a proxy adds TLS\n",
-			program, unencryptedAPI)
+		fmt.Fprintf(stderr, "%s: warning: the API is served without TLS: tokens can be read on the network: "+
+			"set api-tls-cert-file and api-tls-key-file, unless a proxy adds TLS\n", program)
 	}
 }
 

@@ -34,7 +34,7 @@ func TestTheCheckWarnsOfAnAPIWithoutTLS(t *testing.T) {
 	tokens := writeFile(t, "tokens", "backend * 0123456789abcdef0123456789abcdef\n")
 	for address, warns := range map[string]bool{":9190": true, "127.0.0.1:9190": false} {
 		code, _, stderr := command("config", "check", "--api-address", address, "--api-tokens-file", tokens)
-		if code != exitOK || strings.Contains(stderr, unencryptedAPI) != warns {
+		if code != exitOK || strings.Contains(stderr, "the API is served without TLS") != warns {
 			t.Errorf("%s: status %d, %q", address, code, stderr)
 		}
 	}

@@ -86,7 +86,7 @@ func (c *Command) Run(ctx context.Context, stdout io.Writer) error {
 	}
 	defer listener.Close()
 	node, err := ringfleet.Start(ringfleet.Config{
-		Authenticator: anyUser{}, MultiDevice: true, PeerMessages: true,
+		Authenticator: anyUser{}, PeerMessages: true, NoStore: true, TicketKeys: [][]byte{[]byte(rand.Text())},
 		Logger: slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelError})),
 	})
 	if err != nil {

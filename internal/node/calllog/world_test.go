@@ -67,7 +67,7 @@ func newWorld(t *testing.T, policy session.Policy, mock *pushmock.Mock) *world {
 	w := &world{mock: mock, policy: policy}
 	config := ringfleet.Config{
 		Store: testdb.SQLite(t), HistoryRetention: time.Hour, API: &ringfleet.APIConfig{Rate: 10_000},
-		Session: session.Config{Policy: policy},
+		SingleDevice: policy == session.Single,
 		Events: events.Config{
 			Links: &events.Links{Base: "https://ring.example", Key: make([]byte, 32)},
 			Sinks: []events.SinkConfig{{Name: "test", Sink: w}},
@@ -76,7 +76,7 @@ func newWorld(t *testing.T, policy session.Policy, mock *pushmock.Mock) *world {
 	if mock != nil {
 		config.Push.Apps = mock.Apps()
 	}
-	config.Gateway.MayInvite = func(_ context.Context, caller, _ invitation.User) (bool, error) {
+	config.MayInvite = func(_ context.Context, caller, _ invitation.User) (bool, error) {
 		return !strings.HasPrefix(string(caller), "mallory"), nil
 	}
 	w.nodes = testnode.StartCluster(t, link.NetworkOptions{}, config, "a", "b", "c")
@@ -148,7 +148,7 @@ func (s *scene) request(h http.Handler, method, url, body string) string {
 	var w *httptest.ResponseRecorder
 	s.await(url+" is unavailable", false, func() any {
 		w = httptest.NewRecorder()
-		r := httptest.NewRequestWithContext(s.ctx, method, url, strings.NewReader(body))
+		r := testnode.LocalRequest(s.ctx, method, url, strings.NewReader(body))
 		r.Header.Set("Content-Type", "application/json")
 		h.ServeHTTP(w, r)
 		return w.Code == http.StatusServiceUnavailable

@@ -30,7 +30,7 @@ import (
 
 // post sends JSON to the API, and returns the status and the body.
 func (n node) post(method, body string) string {
-	r := httptest.NewRequestWithContext(n.t.Context(), http.MethodPost, "http://127.0.0.1/ringfleet.api.v1."+method,
+	r := testnode.LocalRequest(n.t.Context(), http.MethodPost, "http://127.0.0.1/ringfleet.api.v1."+method,
 		strings.NewReader(body))
 	r.Header.Set("Content-Type", "application/json")
 	r.RemoteAddr = "127.0.0.1:1"

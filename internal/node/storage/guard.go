@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -16,27 +17,15 @@ import (
 
 func (c *Config) owner() saved.Owner { return saved.Owner{ID: c.Deployment, Cluster: c.Cluster} }
 
-func (s *Storage) warnWithoutOwner(ctx context.Context) {
+func (s *Storage) warnWithoutOwner() {
 	c := &s.config
 	if c.Store.HasOwner() {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, retentionTimeout)
-	defer cancel()
-	var hint string
-	switch cluster, err := c.Store.HistoryCluster(ctx); {
-	case err != nil:
-		return // the next check reports a store that is down
-	case cluster != "" && cluster != c.Cluster:
-		hint = "its history belongs to the cluster " + cluster + ": correct --store or --cluster-name"
-	case c.Deployment == "":
-		hint = "set --deployment-id on all nodes"
-	default:
-		hint = "a confirmation locks out all nodes without this --deployment-id, even if they are production; " +
-			"if the database is this deployment's own and all its nodes have the id, add " +
-			saved.Argument(c.owner().TakeoverFrom(saved.Owner{}))
-	}
-	c.Logger.Warn("store has no owner: another deployment could use it by mistake", "store", c.Store.Name(), "hint", hint)
+	c.Logger.Warn("store has no owner: another deployment could use it by mistake", "store", c.Store.Name(),
+		"hint", "a confirmation locks out all nodes without this --deployment-id, even if they are production; "+
+			"if the database is this deployment's own and all its nodes have the id, add "+
+			saved.Argument(c.owner().TakeoverFrom(saved.Owner{})))
 }
 
 // confirmsDuration reports whether a confirmation consists of a prefix and a duration, in any unit.
@@ -87,7 +76,7 @@ func (s *Storage) warnOfStrandedEvents(ctx context.Context) error {
 	for _, line := range lines {
 		if !delivered[line] {
 			c.Logger.Warn("saved events have no receiver, and will expire", "cluster", line.Cluster, "sink", line.Sink,
-				"hint", "run a node with these names and with --history-retention")
+				"hint", "run a node with these names and with a history")
 		}
 	}
 	return err
@@ -106,6 +95,7 @@ func (s *Storage) settleRetention(ctx context.Context) (now time.Time, keep time
 	confirmation := c.Cluster + ":" + days.Format(c.Retention)
 	stored, err := c.Store.RequestRetention(ctx, now, store.RetentionRequest{
 		Cluster: c.Cluster, Retention: c.Retention, Confirmed: c.confirmsDuration(c.Cluster+":", c.Retention),
+		Default: c.DefaultRetention,
 	})
 	if err != nil {
 		return now, 0, err
@@ -115,6 +105,13 @@ func (s *Storage) settleRetention(ctx context.Context) (now time.Time, keep time
 	lowered, err := s.settleBounds(ctx, now)
 	if err != nil {
 		return now, 0, err
+	}
+	keepsAll := c.DefaultRetention && stored != store.Retention{Cluster: c.Cluster, Keep: c.Retention}
+	s.keepsAll.Store(keepsAll)
+	if keepsAll {
+		s.unconfirmed.Store(lowered)
+		s.keepAll(stored)
+		return now, 0, nil
 	}
 	foreign, shortened := stored.Cluster != c.Cluster, stored.Shorter != 0
 	s.unconfirmed.Store(foreign || shortened || lowered)
@@ -134,4 +131,16 @@ func (s *Storage) settleRetention(ctx context.Context) (now time.Time, keep time
 				days.Format(stored.Keep), saved.Argument(confirmation)))
 	}
 	return now, keep, nil
+}
+
+// keepAll is for a node with the default retention whose store remembers another retention, or has records and no
+// retention. A default must delete no record that an operator has chosen to keep.
+func (s *Storage) keepAll(stored store.Retention) {
+	const forever = 100 * 365 * 24 * time.Hour
+	s.visible.Store(int64(cmp.Or(stored.Keep, forever)))
+	hint := "set --history-retention"
+	if stored.Keep != 0 {
+		hint += "; the store was last used with " + days.Format(stored.Keep)
+	}
+	s.config.Logger.Warn("history retention is not set: no record is deleted", "store", s.config.Store.Name(), "hint", hint)
 }

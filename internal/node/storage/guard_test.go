@@ -112,12 +112,12 @@ func TestStagingDoesNotUseTheStoreOfProduction(t *testing.T) {
 func TestAStoreWithoutAnOwnerGetsAWarning(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "store.db")
-		log, _ := runDeployment(t, path, "", "", nil)
-		wantLogged(t, log, "set --deployment-id")
-		log, _ = runDeployment(t, path, "", "live", nil)
+		addMissed(t, testdb.Open(t, path), "carol", 0) // a store that no node has claimed
+		log, _ := runDeployment(t, path, "", "live", nil)
 		wantLogged(t, log, "--history-confirm none:owner=ringfleet/live")
 		wantLogged(t, log, "locks out all nodes without this --deployment-id")
 		log, _ = runDeployment(t, path, "staging", "test", nil)
+		wantLogged(t, log, "store refused")
 		wantLogged(t, log, "its history belongs to the cluster ringfleet")
 		if strings.Contains(log.String(), ":owner=") {
 			t.Errorf("staging is offered the ownership:\n%s", log.String())

@@ -1,11 +1,19 @@
 package storage_test
 
 import (
+	"cmp"
+	"encoding/hex"
+	"fmt"
+	"path"
+	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/internal/saved"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/store"
 )
 
@@ -13,6 +21,7 @@ func TestWrongRetentionDeletesNothing(t *testing.T) {
 	t.Parallel()
 	const day, kept = 24 * time.Hour, "carol canceled"
 	s := testdb.SQLite(t)
+	var previous saved.Owner
 	for _, step := range []struct {
 		name, cluster, namespace, owner, confirm string
 		retention, later                         time.Duration
@@ -43,7 +52,12 @@ func TestWrongRetentionDeletesNothing(t *testing.T) {
 			addMissed(t, s, "dave", 400*day) // its deletion shows that the node has removed the expired records
 			config := configWith(s)
 			config.HistoryRetention = step.retention
-			config.HistoryOwner, config.HistoryConfirm = step.owner, step.confirm
+			// Each cluster has an id of its own, and takes the store over. That alone must not change the retention.
+			owner := saved.Owner{Cluster: path.Join(step.namespace, cmp.Or(step.owner, step.cluster, "ringfleet"))}
+			owner.ID = hex.EncodeToString([]byte(owner.Cluster))
+			config.HistoryOwner, config.DeploymentID = step.owner, owner.ID
+			config.HistoryConfirm = step.confirm + "," + owner.TakeoverFrom(previous)
+			previous = owner
 			config.WallClock = func() time.Time { return time.Now().Add(step.later) }
 			if step.cluster+step.namespace != "" {
 				config.Cluster = &ringfleet.ClusterConfig{
@@ -66,4 +80,42 @@ func TestWrongRetentionDeletesNothing(t *testing.T) {
 			n.awaitGauge("ringfleet_store_retention_unconfirmed", unconfirmed)
 		})
 	}
+}
+
+func TestTheDefaultRetentionAppliesOnlyToANewHistory(t *testing.T) {
+	const day = 24 * time.Hour
+	for name, c := range map[string]struct {
+		earlier func(*testing.T, *store.Store)
+		kept    int // of the records that are 20, 40 and 400 days old
+	}{
+		"a new store":  {func(t *testing.T, s *store.Store) { runForAnHour(t, s, 0) }, 1},
+		"a year":       {func(t *testing.T, s *store.Store) { runForAnHour(t, s, 365*day) }, 3},
+		"a week":       {func(t *testing.T, s *store.Store) { runForAnHour(t, s, 7*day) }, 3},
+		"no retention": {func(*testing.T, *store.Store) {}, 3},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := testdb.SQLite(t)
+			c.earlier(t, s)
+			for _, age := range []time.Duration{20, 40, 400} {
+				addMissed(t, s, "carol", age*day)
+			}
+			runForAnHour(t, s, 0)
+			pass(2 * day)
+			status := runForAnHour(t, s, 0)
+			records, err := s.History(t.Context(), store.Query{Limit: 10})
+			must(t, err)
+			warns := strings.Contains(fmt.Sprint(status.Warnings), "set --history-retention")
+			if len(records) != c.kept || warns != (c.kept == 3) {
+				t.Errorf("%s: %d records are left, and the warnings are %q", name, len(records), status.Warnings)
+			}
+		})
+	}
+}
+
+func runForAnHour(t *testing.T, s *store.Store, retention time.Duration) ringfleet.Status {
+	t.Helper()
+	n := testnode.StartWithoutCleanup(t, ringfleet.Config{Store: s, HistoryRetention: retention})
+	defer testnode.Shutdown(t, n)
+	pass(time.Hour)
+	return n.Status()
 }

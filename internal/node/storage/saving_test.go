@@ -77,8 +77,9 @@ func TestANodeWithoutAHistorySaysWhatItDrops(t *testing.T) {
 		var log testnode.Log
 		down := &outage{answer: func([]events.Data) error { return errors.New("down") }}
 		n, writes := startCounted(t, ringfleet.Config{
-			Events: events.Config{Sinks: []events.SinkConfig{{Name: "hook", Sink: down}}},
-			Logger: slog.New(slog.NewTextHandler(&log, nil)),
+			HistoryRetention: ringfleet.Off,
+			Events:           events.Config{Sinks: []events.SinkConfig{{Name: "hook", Sink: down}}},
+			Logger:           slog.New(slog.NewTextHandler(&log, nil)),
 		})
 		calls := beginCalls(t, n, 10)
 		pass(2 * time.Minute)

@@ -3,14 +3,12 @@ package storage
 import (
 	"context"
 	"errors"
-	"path/filepath"
 	"slices"
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/saved"
 	"github.com/ringfleet/ringfleet/internal/spool"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/store"
 )
 
 // This file diverts the changes to the backlogs into the spool while the store fails, and replays them afterwards.
@@ -24,23 +22,10 @@ const (
 	replayTimeout  = 30 * time.Second
 )
 
-// spoolDirectory returns "" if the node has no spool. PostgreSQL has no default, because the node's disk may vanish
-// with the node, and an event that is in the spool can lose its replica on another node.
-func (c *Config) spoolDirectory() string {
-	if c.SpoolDir != "" || c.Store == nil {
-		return c.SpoolDir
-	}
-	if c.Store.Dialect() == store.SQLite && filepath.IsAbs(c.Store.Name()) {
-		return filepath.Dir(c.Store.Name())
-	}
-	return ""
-}
-
 // openSpool also opens the spool of a node without a history, so that the node can warn of the records in it.
 func (s *Storage) openSpool() {
 	c := &s.config
-	directory := c.spoolDirectory()
-	if directory == "" {
+	if c.SpoolDir == "" {
 		return
 	}
 	origin := spool.Origin{Node: c.Node, Address: c.Address, Deployment: c.Deployment, Cluster: c.Cluster}
@@ -48,7 +33,7 @@ func (s *Storage) openSpool() {
 		origin.Store = c.Store.Name()
 	}
 	s.spool = spool.Open(spool.Config{
-		Directory: directory, Origin: origin, Confirmed: c.Confirm, Limit: c.Events.BacklogBounds().Events, Logger: c.Logger,
+		Directory: c.SpoolDir, Origin: origin, Confirmed: c.Confirm, Limit: c.Events.BacklogBounds().Events, Logger: c.Logger,
 	})
 }
 
@@ -226,7 +211,7 @@ func (s *Storage) closeSpool() {
 	_ = s.replay(ctx) // the warning below says what is left
 	if events := s.spool.Status().Waiting; events > 0 {
 		s.config.Logger.Warn("events wait in the spool at shutdown", "events", events,
-			"directory", s.config.spoolDirectory(),
+			"directory", s.config.SpoolDir,
 			"hint", "start this node again with the same --name, --client-address and directory")
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -97,7 +98,7 @@ func withoutID(c *ringfleet.Config) { c.DeploymentID = "" }
 
 func TestASlipInASettingLosesNoRecord(t *testing.T) {
 	for named, slip := range map[string]func(*ringfleet.Config){
-		"has no --deployment-id":               withoutID,
+		"but this node has --deployment-id":    withoutID,
 		"has --deployment-id prod.":            func(c *ringfleet.Config) { c.DeploymentID = "prod" },
 		"has the cluster ring (--cluster-name": func(c *ringfleet.Config) { c.HistoryOwner = "ring" },
 	} {
@@ -119,12 +120,12 @@ func TestRecordsOutlastSeveralSlipsAndTheAgeOfEvents(t *testing.T) {
 	onServer(t, func(s *server) {
 		s.run(2, withoutID)
 		s.run(3, withoutID)
-		status := s.run(0, func(c *ringfleet.Config) { c.HistoryRetention = 0 })
-		wantTexts(t, status.Warnings, "records no calls", "--history-confirm ringfleet:0", "To save them, set --store")
+		status := s.run(0, func(c *ringfleet.Config) { c.HistoryRetention = ringfleet.Off })
+		wantTexts(t, status.Warnings, "To save them, set --store")
 		pass(5 * 24 * time.Hour)
 		s.run(0, nil)
 		s.wantCalls(7)
-		status = s.run(0, func(c *ringfleet.Config) { c.HistoryRetention, c.HistoryConfirm = 0, "ringfleet:0" })
+		status = s.run(0, func(c *ringfleet.Config) { c.HistoryRetention = ringfleet.Off })
 		if len(status.Warnings) > 0 {
 			t.Errorf("the warnings are %q", status.Warnings)
 		}
@@ -159,12 +160,20 @@ func TestAUserWhoIsErasedMeanwhileStaysErased(t *testing.T) {
 	})
 }
 
+// withUnusableSpool gives the nodes a directory in which nobody can create a file, not even root.
+func withUnusableSpool(t *testing.T) func(*ringfleet.Config) {
+	t.Helper()
+	if runtime.GOOS != "linux" {
+		t.Skip("the test needs /proc")
+	}
+	return func(c *ringfleet.Config) { c.SpoolDir = "/proc" }
+}
+
 func TestAnUnusableSpoolIsReported(t *testing.T) {
 	onServer(t, func(s *server) {
-		missing := func(c *ringfleet.Config) { c.SpoolDir = s.path + ".missing" }
-		wantTexts(t, s.run(1, missing).Warnings, "The spool (--spool-dir) takes no records")
+		wantTexts(t, s.run(1, withUnusableSpool(t)).Warnings, "The spool (--spool-dir) takes no records")
 		s.wantCalls(3)
-		status := s.run(1, func(c *ringfleet.Config) { missing(c); withoutID(c) })
+		status := s.run(1, func(c *ringfleet.Config) { withUnusableSpool(t)(c); withoutID(c) })
 		wantTexts(t, status.Warnings, "wait only in memory")
 		wantTexts(t, s.log, "spool unavailable", "events were dropped at shutdown")
 	})
@@ -252,7 +261,7 @@ func rejectedCluster(t *testing.T, change func(*ringfleet.Config)) *testnode.Clu
 
 func TestARollingRestartLosesNoRecordWithoutASpool(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		cluster := rejectedCluster(t, func(c *ringfleet.Config) { c.SpoolDir = filepath.Join(t.TempDir(), "missing") })
+		cluster := rejectedCluster(t, withUnusableSpool(t))
 		pass(20 * time.Minute)
 		mended := testdb.Open(t, cluster.Config.Store.Name())
 		cluster.Config.Store, cluster.Config.DeploymentID, cluster.Config.HistoryOwner = mended, "production", "ringfleet"

@@ -32,19 +32,20 @@ const (
 
 // Config is what [New] needs.
 type Config struct {
-	Store      *store.Store          // nil: there is none
-	Retention  time.Duration         // how long the history is kept; 0 if the node keeps none
-	Cluster    string                // the name under which the store remembers the retention
-	Deployment string                // see ringfleet.Config.DeploymentID
-	Node       string                // the node's name
-	Address    string                // the configured address for clients; with Node it identifies the spool's files
-	SpoolDir   string                // see ringfleet.Config.SpoolDir
-	Events     events.Config         // for the names and the bounds of the backlogs
-	Confirm    saved.Confirmations   // see ringfleet.Config.HistoryConfirm
-	Forget     func(invitation.User) // removes an erased user from this node's memory
-	PushStore  push.Store            // for erasing users, because it may differ from Store; may be nil
-	WallClock  func() time.Time
-	Logger     *slog.Logger
+	Store            *store.Store          // nil: there is none
+	Retention        time.Duration         // how long the history is kept; 0 if the node keeps none
+	DefaultRetention bool                  // nobody has chosen Retention
+	Cluster          string                // the name under which the store remembers the retention
+	Deployment       string                // see ringfleet.Config.DeploymentID
+	Node             string                // the node's name
+	Address          string                // the configured address for clients; with Node it identifies the spool's files
+	SpoolDir         string                // see ringfleet.Config.SpoolDir
+	Events           events.Config         // for the names and the bounds of the backlogs
+	Confirm          saved.Confirmations   // see ringfleet.Config.HistoryConfirm
+	Forget           func(invitation.User) // removes an erased user from this node's memory
+	PushStore        push.Store            // for erasing users, because it may differ from Store; may be nil
+	WallClock        func() time.Time
+	Logger           *slog.Logger
 }
 
 // Storage is a node's use of its store. Make it with [New]. It also works without a store.
@@ -65,9 +66,9 @@ type Storage struct {
 
 	bounds atomic.Pointer[saved.Bounds] // of the backlogs; nil: not known yet. It is set after keep
 
-	spool        *spool.Spool           // nil: there is none
-	self         atomic.Pointer[string] // this process as the holder of events; nil until a backlog is opened
-	historyIsOff atomic.Bool            // the store has a history, but the node has no retention
+	spool    *spool.Spool           // nil: there is none
+	self     atomic.Pointer[string] // this process as the holder of events; nil until a backlog is opened
+	keepsAll atomic.Bool            // the default retention does not apply to this store, so no record expires
 }
 
 // New returns the storage of a node. It does not use the database before [Storage.Start].
@@ -158,8 +159,7 @@ func (s *Storage) watch(ctx context.Context) {
 			return
 		case err == nil && !wasUp:
 			log.Info("store available", "history", days.Words(s.config.Retention))
-			s.warnWithoutOwner(ctx)
-			s.warnIfHistoryIsOff(ctx)
+			s.warnWithoutOwner()
 			s.expireSoon()
 		case err == nil, !wasUp && time.Since(logged) < remindInterval:
 		case refusalIn(err) != nil, suspectSettings(err) != "":

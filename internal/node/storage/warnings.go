@@ -51,25 +51,26 @@ func (s *Storage) whereRecordsWait() string {
 	case s.spool.Status().Failure != nil:
 		return inMemory + "the spool fails"
 	}
-	return "New records wait in the spool in " + s.config.spoolDirectory() + ", and outlast a restart that keeps that directory"
+	return "New records wait in the spool in " + s.config.SpoolDir + ", and outlast a restart that keeps that directory"
 }
 
-// Warnings returns sentences about records that do not reach the history, apart from those in [Status.Error].
+// Warnings returns sentences about records that do not reach the history or never leave it, apart from those in [Status.Error].
 func (s *Storage) Warnings() (warnings []string) {
-	if s.historyIsOff.Load() {
-		warnings = append(warnings, "This node records no calls, although its store has a history: "+s.historyHint()+".")
+	if s.keepsAll.Load() {
+		warnings = append(warnings, "This node deletes no records, because its store has another retention than the "+
+			"default: set --history-retention.")
 	}
 	if s.spool == nil {
 		return warnings
 	}
-	status, directory := s.spool.Status(), s.config.spoolDirectory()
+	status, directory := s.spool.Status(), s.config.SpoolDir
 	switch {
 	case status.Waiting == 0:
 	case s.KeepsHistory():
 		warnings = append(warnings, fmt.Sprintf("Events wait in the spool in %s: %d.", directory, status.Waiting))
 	default:
 		warnings = append(warnings, fmt.Sprintf("Events wait in the spool in %s: %d. %s", directory, status.Waiting,
-			"To save them, set --store and --history-retention."))
+			"To save them, set --store, and do not set --history-retention to 0."))
 	}
 	if status.Failure != nil && s.KeepsHistory() {
 		warnings = append(warnings, fmt.Sprintf("The spool (--spool-dir) takes no records: %v.", status.Failure))
@@ -97,14 +98,14 @@ func (s *Storage) logSpool() {
 	if s.spool == nil {
 		return
 	}
-	log, status := s.config.Logger.With("directory", s.config.spoolDirectory()), s.spool.Status()
+	log, status := s.config.Logger.With("directory", s.config.SpoolDir), s.spool.Status()
 	switch {
 	case status.Waiting == 0:
 	case s.KeepsHistory():
 		log.Info("events of an earlier start wait in the spool", "events", status.Waiting)
 	default:
 		log.Warn("events wait in the spool, but this node keeps no history", "events", status.Waiting,
-			"hint", "set --store and --history-retention")
+			"hint", "set --store, and do not set --history-retention to 0")
 	}
 	if status.Failure != nil && s.KeepsHistory() {
 		log.Warn("spool unavailable: records wait only in memory while the store fails", "error", status.Failure,
@@ -113,25 +114,6 @@ func (s *Storage) logSpool() {
 	for _, file := range status.Stranded {
 		log.Warn("spool file not taken: its records stay in it", "file", file.Path, "reason", file.Reason,
 			"hint", strandedHint(file))
-	}
-}
-
-func (s *Storage) historyHint() string {
-	return "set --history-retention, or add " + saved.Argument(s.config.Cluster+":0") + " if that is intended"
-}
-
-// warnIfHistoryIsOff notices a missing retention, if the store remembers one.
-func (s *Storage) warnIfHistoryIsOff(ctx context.Context) {
-	c := &s.config
-	if s.KeepsHistory() || c.confirmsDuration(c.Cluster+":", 0) {
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, retentionTimeout)
-	defer cancel()
-	if cluster, err := c.Store.HistoryCluster(ctx); err == nil && cluster != "" {
-		s.historyIsOff.Store(true)
-		c.Logger.Warn("history is off: calls are not recorded, although the store has a history",
-			"store", c.Store.Name(), "hint", s.historyHint())
 	}
 }
 

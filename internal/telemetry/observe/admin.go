@@ -34,9 +34,13 @@ type Admin struct {
 	AcceptMembers func() error // see peers.Peers.AcceptMembers
 	Events        http.Handler // serves what is below /events/
 	Explain       http.Handler // serves /explain
-	// Tokens are needed for everything but /healthz and /readyz. If Tokens is nil, no tokens are needed, and there are no
-	// profiles.
+	// Tokens are needed for everything but /healthz and /readyz. If Tokens is nil, there are no profiles, and only this
+	// machine may read the metrics and the status.
 	Tokens *tokenfile.Tokens
+	// Insecure gives everybody the scopes metrics, status and operate, if Tokens is nil.
+	Insecure bool
+	// Development gives this machine the scopes users and operate, too, if Tokens is nil.
+	Development bool
 	// OpenMetrics serves /metrics without a token.
 	OpenMetrics bool
 	// NoPage disables the operators' page.
@@ -112,14 +116,6 @@ func (a Admin) handleCluster(mux *http.ServeMux) {
 	mux.Handle("GET /status/nodes", a.require(ScopeStatus, func(w http.ResponseWriter, r *http.Request) {
 		writeJSON(w, a.StatusOfAll(r.Context()))
 	}))
-}
-
-// require checks the token, if tokens are configured.
-func (a Admin) require(scope string, next http.HandlerFunc) http.Handler {
-	if a.Tokens == nil {
-		return next
-	}
-	return a.Tokens.Require(scope, next)
 }
 
 func writeJSON(w http.ResponseWriter, state any) {

@@ -45,12 +45,13 @@ func admin(t *tokenfile.Tokens, open bool) http.Handler {
 		Status: func() any { return map[string]string{"node": "a"} }, AcceptMembers: func() error { return nil },
 		StatusOfAll: func(context.Context) any { return map[string]string{"node": "a"} },
 		Explain:     http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}),
-		Tokens:      t, OpenMetrics: open,
+		Tokens:      t, OpenMetrics: open, Development: true,
 	}.Handler()
 }
 
 func ask(h http.Handler, method, path, token string, header ...string) *httptest.ResponseRecorder {
-	r := httptest.NewRequest(method, "http://node"+path, nil)
+	r := httptest.NewRequest(method, "http://localhost"+path, nil)
+	r.RemoteAddr = "127.0.0.1:1"
 	if token != "" {
 		r.Header.Set("Authorization", "Bearer "+token)
 	}

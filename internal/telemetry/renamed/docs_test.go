@@ -14,12 +14,9 @@ func TestUpgradeNotes(t *testing.T) {
 		t.Fatal(err)
 	}
 	var got, want []string
-	row := regexp.MustCompile("(?m)^[|] (setting|metric|log key)[^|]*[|] `(.+)` [|] `(.+)` [|]")
+	row := regexp.MustCompile("(?m)^[|] (metric|log key)[^|]*[|] `(.+)` [|] `(.+)` [|]")
 	for _, m := range row.FindAllStringSubmatch(string(page), -1) {
 		got = append(got, m[1]+" "+m[2]+" "+m[3])
-	}
-	for old, name := range Settings {
-		want = append(want, "setting --"+old+" --"+name)
 	}
 	for name, old := range oldMetrics {
 		want = append(want, "metric "+old+" "+name)

@@ -19,6 +19,7 @@ import (
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/internal/sys/osproc"
 	"github.com/ringfleet/ringfleet/internal/verify/testmain"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -129,9 +130,12 @@ func TestAbandonedConnections(t *testing.T) {
 	if limit := osproc.OpenFiles(); limit > 0 && limit < n+600 {
 		t.Skipf("%d connections need %d open files, but the limit is %d (ulimit -n)", n, n+600, limit)
 	}
-	w := loopback(t, ringfleet.Config{Session: quick, Gateway: gateway.Config{
-		LoginTimeout: 5 * time.Minute, MaxPending: n, LoginRate: n, IdleTimeout: 5 * time.Minute,
-	}})
+	config := ringfleet.Config{
+		Timers: quick, LoginTimeout: 5 * time.Minute, LoginRate: n, LoginRatePerUser: ringfleet.Off,
+		IdleTimeout: 5 * time.Minute,
+	}
+	testnode.Tune(&config, func(g *gateway.Config) { g.MaxPending = n })
+	w := loopback(t, config)
 	w.patience = 2 * time.Minute
 	before := healthOf(w)
 	process := exec.CommandContext(t.Context(), os.Args[0]) //nolint:gosec // this test
@@ -167,9 +171,13 @@ func TestAbandonedConnections(t *testing.T) {
 // calls continue.
 func TestReaderThatStops(t *testing.T) {
 	const queries = 5_000
-	w := loopback(t, ringfleet.Config{Session: quick, Gateway: gateway.Config{
-		FrameRate: 2 * queries, FrameBurst: 2 * queries, QueueFrames: 2 * queries, Backlog: 8, CloseTimeout: time.Minute,
-	}})
+	config := ringfleet.Config{Timers: quick}
+	testnode.Tune(&config, func(g *gateway.Config) {
+		g.FrameRate, g.FrameBurst = 2*queries, 2*queries
+		g.QueueFrames, g.Backlog = 2*queries, 8
+		g.CloseTimeout = time.Minute
+	})
+	w := loopback(t, config)
 	w.patience = time.Minute
 	before := healthOf(w)
 	conn, r := w.upgrade(wire.Binary, nil)

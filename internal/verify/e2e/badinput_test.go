@@ -22,7 +22,7 @@ import (
 // TestBadInput sends a node all kinds of invalid input. Each gets its answer or ends its connection, and the node keeps
 // working.
 func TestBadInput(t *testing.T) {
-	w := loopback(t, ringfleet.Config{Session: quick})
+	w := loopback(t, ringfleet.Config{Timers: quick})
 	before := healthOf(w)
 	w.run("requests", w.badRequests)
 	w.run("frames", w.badFrames)
@@ -270,7 +270,7 @@ func (w *world) tokenExpires(t *testing.T) {
 
 // TestLoginNeverSent opens connections and sends nothing.
 func TestLoginNeverSent(t *testing.T) {
-	w := loopback(t, ringfleet.Config{Session: quick, Gateway: gateway.Config{LoginTimeout: time.Second}})
+	w := loopback(t, ringfleet.Config{Timers: quick, LoginTimeout: time.Second})
 	before := healthOf(w)
 	silent, half := w.connect(wire.JSON), w.connect(wire.Binary)
 	half.bytes(header(1_000))

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/gateway"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -67,11 +69,12 @@ func TestDoNotDisturbInJSON(t *testing.T) {
 func TestDoNotDisturbInOrder(t *testing.T) {
 	var config ringfleet.Config
 	var applied []string
-	config.Gateway.DoNotDisturb = func(_ context.Context, _ invitation.User, set *invitation.Busy) (invitation.Busy, error) {
+	hook := func(_ context.Context, _ invitation.User, set *invitation.Busy) (invitation.Busy, error) {
 		time.Sleep(set.For)
 		applied = append(applied, set.Response)
 		return *set, map[string]error{"full": invitation.LimitExceeded, "lost": errors.New("no answer")}[set.Response]
 	}
+	testnode.Tune(&config, func(g *gateway.Config) { g.DoNotDisturb = hook })
 	bubble(t, config, func(w *world) {
 		bob, sent := w.online("bob", "tab"), []string{"slow", "full", "lost"}
 		for i, response := range sent {

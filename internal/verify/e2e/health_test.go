@@ -8,13 +8,12 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
 // quick are short timers, so that an invitation is soon forgotten.
-var quick = session.Config{Timers: invitation.Timers{
+var quick = invitation.Timers{
 	NoResponse: time.Second, Expire: time.Second, AcceptWindow: time.Second, Grace: time.Second, Linger: time.Second,
-}}
+}
 
 // run runs a part of a test, and checks afterwards that the node works.
 func (w *world) run(name string, f func(t *testing.T)) {

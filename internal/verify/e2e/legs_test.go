@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/gateway"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -260,7 +262,7 @@ func TestMessageSize(t *testing.T) {
 // frames. The acknowledgements do not count toward the limit.
 func TestAcknowledgementsAreFree(t *testing.T) {
 	config := ringfleet.Config{}
-	config.Gateway.FrameRate, config.Gateway.FrameBurst = 10, 50
+	testnode.Tune(&config, func(g *gateway.Config) { g.FrameRate, g.FrameBurst = 10, 50 })
 	bubble(t, config, func(w *world) {
 		alice, bob := w.talking()
 		for seq := range uint32(200) {

@@ -19,7 +19,6 @@ func Example_goPage() {
 	ctx, mux := context.Background(), http.NewServeMux()
 	node, err := ringfleet.Start(ringfleet.Config{
 		Authenticator: auth.Development{}, // or what auth.NewJWT returns, or your own
-		MultiDevice:   true,
 		OnOutcome:     func(o ringfleet.Outcome) { log.Println(o.Caller, o.Callee, o.Outcome, o.Duration) },
 	})
 	if err != nil {

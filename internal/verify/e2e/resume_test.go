@@ -168,7 +168,7 @@ func TestCalleeComesOnline(t *testing.T) {
 // TestSecondLoginSingle: a second login ends the first device's login, and cancels the calls that the first device has
 // sent. The first device does not reconnect.
 func TestSecondLoginSingle(t *testing.T) {
-	bubble(t, ringfleet.Config{}, func(w *world) {
+	bubble(t, ringfleet.Config{SingleDevice: true}, func(w *world) {
 		desk, bob := w.phone("alice", "desk"), w.phone("bob", "tablet")
 		l, r := w.call(desk, bob)
 		time.Sleep(time.Millisecond) // of two logins at the same time either may be the later one

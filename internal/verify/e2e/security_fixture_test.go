@@ -12,7 +12,6 @@ import (
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
 // securedWorld is a node on loopback that checks the signature, issuer and audience of tokens, as in production.
@@ -33,8 +32,7 @@ func secured(t *testing.T, configure func(*ringfleet.Config)) *securedWorld {
 		t.Fatal(err)
 	}
 	var config ringfleet.Config
-	config.Session.Policy = session.Multi
-	config.Gateway.Authenticator, err = auth.NewJWT(auth.JWTConfig{Keys: []auth.Key{key}, Issuer: "us", Audience: "calls"})
+	config.Authenticator, err = auth.NewJWT(auth.JWTConfig{Keys: []auth.Key{key}, Issuer: "us", Audience: "calls"})
 	if err != nil {
 		t.Fatal(err)
 	}

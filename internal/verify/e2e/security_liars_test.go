@@ -136,8 +136,8 @@ func TestLiars(t *testing.T) {
 func liars(t *testing.T, seed uint64, policy session.Policy) {
 	var errorLog testnode.Log
 	node := testnode.Start(t, ringfleet.Config{
-		Session: session.Config{Policy: policy, MaxIncoming: 1000},
-		Logger:  slog.New(slog.NewTextHandler(&errorLog, &slog.HandlerOptions{Level: slog.LevelError})),
+		SingleDevice: policy == session.Single, UserLimits: invitation.Limits{MaxIncoming: 1000},
+		Logger: slog.New(slog.NewTextHandler(&errorLog, &slog.HandlerOptions{Level: slog.LevelError})),
 	})
 	known := &sharedIDs{}
 	lasts := testmain.Pick(30*time.Second, 5*time.Minute)

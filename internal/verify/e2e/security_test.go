@@ -19,6 +19,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/gateway"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -76,7 +77,7 @@ func revealsNothing(a *invitation.Answer) bool {
 }
 
 // shortGrace limits to a second how long a node looks for the sender of an invitation that only a device has reported.
-func shortGrace(c *ringfleet.Config) { c.Session.Timers.Grace = time.Second }
+func shortGrace(c *ringfleet.Config) { c.Timers.Grace = time.Second }
 
 // TestOthersInvitation: eve knows the id of an invitation from alice to bob, and sends every request and report for it.
 // The answers are as if it did not exist, her reports have no effect, and the call continues.
@@ -174,9 +175,9 @@ func TestInventedResume(t *testing.T) {
 // TestFloods exceeds each limit of a client.
 func TestFloods(t *testing.T) {
 	w := secured(t, func(c *ringfleet.Config) {
-		g := &c.Gateway
-		g.FrameRate, g.FrameBurst, g.MaxPerAddress, g.LoginRatePerAddress = 50, 50, 20, 3
-		c.Session.SendRate, c.Session.SendBurst, c.Session.MaxOutgoing, c.Session.MaxDevices = 1, 10, 5, 3
+		testnode.Tune(c, func(g *gateway.Config) { g.FrameRate, g.FrameBurst = 50, 50 })
+		c.MaxConnectionsPerAddress, c.LoginRatePerAddress = 20, 3
+		c.UserLimits.SendRate, c.UserLimits.SendBurst, c.UserLimits.MaxOutgoing, c.MaxDevices = 1, 10, 5, 3
 	})
 	// The limit of live invitations: five ring, and the next gets LIMIT_EXCEEDED.
 	eve := w.online("eve", "d")
@@ -215,7 +216,7 @@ func TestFloods(t *testing.T) {
 
 // TestSendFlood exceeds the send rate, and no other limit.
 func TestSendFlood(t *testing.T) {
-	w := secured(t, func(c *ringfleet.Config) { c.Session.SendRate, c.Session.SendBurst = 0.001, 3 })
+	w := secured(t, func(c *ringfleet.Config) { c.UserLimits.SendRate, c.UserLimits.SendBurst = 0.001, 3 })
 	eve := w.online("eve", "d")
 	for i := range 6 {
 		answer := eve.request(eve.invite(invitation.User(fmt.Sprint("u", i))))
@@ -254,7 +255,7 @@ func (w *securedWorld) floodAddress() {
 
 // TestStranger: eve calls bob as often as the default limits allow, and alice still reaches him.
 func TestStranger(t *testing.T) {
-	w := secured(t, func(c *ringfleet.Config) { c.Session.SendRate, c.Session.SendBurst = 1_000, 1_000 })
+	w := secured(t, func(c *ringfleet.Config) { c.UserLimits.SendRate, c.UserLimits.SendBurst = 1_000, 1_000 })
 	alice, bob, eve := w.online("alice", "d"), w.online("bob", "d"), w.online("eve", "d")
 	refused := 0
 	for range 64 {
@@ -272,7 +273,7 @@ func TestStranger(t *testing.T) {
 // TestSlowLoris keeps connections open that never complete a handshake or login.
 func TestSlowLoris(t *testing.T) {
 	w := secured(t, func(c *ringfleet.Config) {
-		c.Gateway.LoginTimeout, c.Gateway.PingInterval, c.Gateway.IdleTimeout = time.Second, time.Second, 2*time.Second
+		c.LoginTimeout, c.PingInterval, c.IdleTimeout = time.Second, time.Second, 2*time.Second
 	})
 	halfHeader := w.sendText("GET /v1/connect HTTP/1.1\r\nHost: node\r\nX-A: ")
 	silent := w.connect(wire.Binary)

@@ -36,7 +36,7 @@ func canceled(reason invitation.Reason) (localEnd, remoteEnd) {
 	}
 }
 
-var multi = ringfleet.Config{Session: session.Config{Policy: session.Multi}}
+var multi = ringfleet.Config{}
 
 // outcomes are the rows of the contract's table of outcomes, and the codes that come with them.
 var outcomes = []story{
@@ -285,19 +285,19 @@ var callErrors = []story{
 	}},
 	{
 		"limit of sends",
-		ringfleet.Config{Session: session.Config{MaxPerCaller: 64}},
+		ringfleet.Config{MaxIncomingPerCaller: 64},
 		[]any{invitation.LimitExceeded},
 		limitOfSends,
 	},
 	{
 		"limit of outgoing",
-		ringfleet.Config{Session: session.Config{MaxOutgoing: 1}},
+		ringfleet.Config{UserLimits: invitation.Limits{MaxOutgoing: 1}},
 		[]any{invitation.LimitExceeded},
 		limitOfOutgoing,
 	},
 	{
 		"limit of incoming",
-		ringfleet.Config{Session: session.Config{MaxIncoming: 1}},
+		ringfleet.Config{UserLimits: invitation.Limits{MaxIncoming: 1}},
 		[]any{invitation.LimitExceeded},
 		limitOfIncoming,
 	},
@@ -337,7 +337,7 @@ var callErrors = []story{
 // hooked is a deployment whose MayInvite always returns the given result.
 func hooked(may bool, err error) ringfleet.Config {
 	var c ringfleet.Config
-	c.Gateway.MayInvite = func(context.Context, invitation.User, invitation.User) (bool, error) { return may, err }
+	c.MayInvite = func(context.Context, invitation.User, invitation.User) (bool, error) { return may, err }
 	return c
 }
 

@@ -39,19 +39,21 @@ var secret = []byte("a secret of the tests, of 32 bytes or more")
 func newWorld(t *testing.T, config ringfleet.Config, patience time.Duration) *world {
 	t.Helper()
 	w := &world{t: t, config: config, patience: patience, seen: map[any]bool{}}
-	if config.Authenticator != nil || config.Gateway.Authenticator != nil {
+	if config.Authenticator != nil {
 		return w
 	}
 	key, err := auth.SecretKey(secret)
 	w.must(err)
-	w.config.Gateway.Authenticator, err = auth.NewJWT(auth.JWTConfig{Keys: []auth.Key{key}})
+	w.config.Authenticator, err = auth.NewJWT(auth.JWTConfig{Keys: []auth.Key{key}})
 	w.must(err)
 	w.token = func(user invitation.User) string { return sign(t, secret, user, time.Now().Add(24*time.Hour)) }
 	return w
 }
 
 func newToken(secret []byte, user invitation.User, expires time.Time) (string, error) {
-	claims := jwt.RegisteredClaims{Subject: string(user), ExpiresAt: jwt.NewNumericDate(expires)}
+	claims := jwt.RegisteredClaims{
+		Subject: string(user), Audience: []string{auth.DefaultAudience}, ExpiresAt: jwt.NewNumericDate(expires),
+	}
 	return jwt.NewWithClaims(jwt.SigningMethodHS256, claims).SignedString(secret)
 }
 
@@ -71,7 +73,7 @@ func bubble(t *testing.T, config ringfleet.Config, f func(w *world)) {
 		w := newWorld(t, config, 20*time.Minute)
 		w.startPiped()
 		// until the node no longer expects invitations from a predecessor
-		time.Sleep(config.Session.Timers.Or(invitation.DefaultTimers).Grace)
+		time.Sleep(config.Timers.Or(invitation.DefaultTimers).Grace)
 		t.Cleanup(func() { w.stop() })
 		f(w)
 	})

@@ -85,9 +85,6 @@ type testCluster struct {
 func startCluster(t *testing.T, config fleet.Config, names ...string) *testCluster {
 	t.Helper()
 	config.Binary, config.Seed = built(t).Path("node"), *seed
-	if *size == "short" {
-		config.Args = append([]string{"--drain-spread", "1s"}, config.Args...)
-	}
 	if *logs != "" {
 		config.Dir = filepath.Join(*logs, t.Name())
 		if err := os.RemoveAll(config.Dir); err != nil {

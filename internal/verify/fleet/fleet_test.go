@@ -33,6 +33,7 @@ func within(t testing.TB, d time.Duration) context.Context {
 // newFleet returns a fleet that is closed when the test ends.
 func newFleet(t testing.TB, config fleet.Config) *fleet.Fleet {
 	t.Helper()
+	config.Args = append([]string{"--pair-rate", "0"}, config.Args...) // the load generator repeats its pairs
 	f, err := fleet.New(config)
 	if err != nil {
 		t.Fatal(err)

@@ -123,7 +123,7 @@ type strain struct {
 func newStrain(t *testing.T, args ...string) *strain {
 	t.Helper()
 	for _, limit := range []string{
-		"send-rate", "send-burst", "frame-rate", "frame-burst", "max-outgoing", "max-incoming", "max-incoming-per-caller",
+		"send-rate", "send-burst", "pair-rate", "max-outgoing", "max-incoming", "max-incoming-per-caller",
 	} {
 		args = append(args, "--"+limit, "1000000")
 	}

@@ -46,7 +46,7 @@ func TestUpgradeAndBack(t *testing.T) {
 	}
 	u.testCluster = startCluster(t, fleet.Config{Args: slices.Concat(webhookArgs(t, u.webhook), store, keys, []string{
 		"--api-address", "127.0.0.1:0", "--api-rate", "10000", "--send-rate", "1000", "--send-burst", "1000",
-		"--frame-rate", "5000", "--linger", "10m", "--webhook-events", "ended,call_ended", "--events-content",
+		"--linger", "10m", "--webhook-events", "ended,call_ended", "--events-content",
 	})})
 	u.addAll(older, numbered("node-", 3))
 	u.startLongCall()

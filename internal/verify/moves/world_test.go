@@ -11,7 +11,6 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
-	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
 // world is a bounded cluster with its devices. It knows what has really happened, and collects the broken rules.
@@ -56,7 +55,6 @@ func inBubble(t *testing.T, o options, script func(*world)) {
 		w.Bounded = testnode.NewBounded(t, w.traffic.observe)
 		w.Pongs = true
 		w.Config.API = &ringfleet.APIConfig{}
-		w.Config.Session.Policy = session.Multi
 		w.Config.TicketKeys = [][]byte{bytes.Repeat([]byte{'t'}, 32)}
 		if o.records {
 			w.Config.Events = w.backEnd.config()

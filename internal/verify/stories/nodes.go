@@ -2,6 +2,7 @@ package stories
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -39,7 +40,6 @@ type process struct {
 
 const (
 	restartTime = 5 * time.Second // for which a node that restarts is down
-	drainTime   = 3 * time.Second // the default of the command
 
 	slowDelay    = 1200 * time.Millisecond // of each message from or to a slow node
 	slowPatience = 20 * time.Second        // that the pongs of a slow node ask for
@@ -47,6 +47,7 @@ const (
 
 func (w *world) startNodes() {
 	w.cluster = testnode.NewCluster(w.t, link.NetworkOptions{Fault: w.delay})
+	w.cluster.KeepDefaults = true
 	for _, name := range nodeNames[:w.story.Nodes] {
 		n := &node{world: w, name: name}
 		w.nodes = append(w.nodes, n)
@@ -94,15 +95,14 @@ func (p *process) configure(config *ringfleet.Config) {
 	n, w := p.machine, p.machine.world
 	p.Process = w.cluster.Process(n.name)
 	config.API = &ringfleet.APIConfig{}
-	config.MultiDevice = w.story.Devices == "multi"
-	config.NoMediaTimeout = w.story.NoMedia
+	config.SingleDevice = w.story.Devices != "multi"
+	config.NoMediaTimeout = cmp.Or(w.story.NoMedia, ringfleet.Off)
 	config.Store, config.HistoryRetention = w.store, 24*time.Hour
 	config.TicketKeys = [][]byte{bytes.Repeat([]byte{w.ticketKey}, 32)}
 	config.WallClock = func() time.Time { return time.Now().Add(time.Duration(n.clock.Load())) }
 	config.Events.MaxAge = n.slips.eventsAge
-	config.Gateway.DrainTime = drainTime
 	// Steps are at whole seconds. A timeout at the moment of a step would make the result depend on the scheduler.
-	config.Gateway.IdleTimeout = time.Minute - 500*time.Millisecond
+	config.IdleTimeout = time.Minute - 500*time.Millisecond
 	if w.story.LowLimits {
 		config.Limits = lowLimits
 	}

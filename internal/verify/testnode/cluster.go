@@ -28,6 +28,8 @@ const (
 type Cluster struct {
 	// Config has the settings of the nodes that start from now on. The cluster sets Name and Cluster.
 	Config ringfleet.Config
+	// KeepDefaults leaves out the changes to the defaults that [Start] lists.
+	KeepDefaults bool
 	// Adjust, if set, changes the settings of each start. For example, it may wrap Cluster.Link.
 	Adjust func(*ringfleet.Config)
 	// Handler, if set, returns what a node's process serves in place of the node's own handler.
@@ -105,7 +107,10 @@ func (c *Cluster) Launch(name string, adjust ...func(*ringfleet.Config)) *Proces
 	for _, f := range adjust {
 		f(&config)
 	}
-	p.Node = StartWithoutCleanup(c.t, config)
+	if !c.KeepDefaults {
+		config = forTests(config)
+	}
+	p.Node = startAsItIs(c.t, config)
 	handler := p.Handler()
 	if c.Handler != nil {
 		handler = c.Handler(p.Node)

@@ -9,22 +9,30 @@
 package testnode
 
 import (
+	"cmp"
 	"context"
+	"crypto/rand"
+	"log/slog"
 	"testing"
 	"time"
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/node/tuning"
 )
 
 // shutdownTimeout is how long a node may take to shut down.
 const shutdownTimeout = 10 * time.Second
 
 // Start starts a node that is shut down at the end of the test. If config has no authenticator, anybody may log in as
-// any user. Unless config sets Gateway.MaxDelay, the node rejects no request for being late, because that would depend
-// on the load of the machine.
+// any user. The node differs from the defaults in three ways, unless config has these settings:
+//
+//   - It rejects no request for being late, because that would depend on the load of the machine.
+//   - A user may log in and call the same callee as often as the test likes.
+//   - Each start has a ticket key of its own, so that the next node must ask about each call again.
 func Start(t testing.TB, config ringfleet.Config) *ringfleet.Node {
 	t.Helper()
 	node := StartWithoutCleanup(t, withoutMaxDelay(config))
@@ -33,24 +41,41 @@ func Start(t testing.TB, config ringfleet.Config) *ringfleet.Node {
 }
 
 func withoutMaxDelay(config ringfleet.Config) ringfleet.Config {
-	if config.Gateway.MaxDelay == 0 {
-		config.Gateway.MaxDelay = -1
-	}
+	config.MaxQueueDelay = cmp.Or(config.MaxQueueDelay, ringfleet.Off)
 	return config
 }
 
 // StartWithoutCleanup is [Start] for a test that stops or kills the node itself.
 func StartWithoutCleanup(t testing.TB, config ringfleet.Config) *ringfleet.Node {
 	t.Helper()
-	if config.Authenticator == nil && config.Gateway.Authenticator == nil {
-		config.Gateway.Authenticator = auth.Development{}
+	return startAsItIs(t, forTests(config))
+}
+
+func forTests(config ringfleet.Config) ringfleet.Config {
+	config.UserLimits.PairRate = cmp.Or(config.UserLimits.PairRate, ringfleet.Off)
+	config.LoginRatePerUser = cmp.Or(config.LoginRatePerUser, ringfleet.Off)
+	hasGossipKeys := config.Cluster != nil && config.Cluster.GossipKeys != nil
+	if config.TicketKeys == nil && config.Events.Links == nil && !hasGossipKeys {
+		config.TicketKeys = [][]byte{[]byte(rand.Text())}
 	}
+	return config
+}
+
+func startAsItIs(t testing.TB, config ringfleet.Config) *ringfleet.Node {
+	t.Helper()
+	if config.Authenticator == nil {
+		config.Authenticator = auth.Development{}
+	}
+	config.Logger = cmp.Or(config.Logger, slog.New(slog.DiscardHandler))
 	node, err := ringfleet.Start(config)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return node
 }
+
+// Tune changes the settings of the node's gateway that [ringfleet.Config] does not have.
+func Tune(config *ringfleet.Config, change func(*gateway.Config)) { tuning.Gateway(config, change) }
 
 // Shutdown shuts a node down, which must succeed in time.
 func Shutdown(t testing.TB, node *ringfleet.Node) {

@@ -40,7 +40,6 @@ func newFleet(t *testing.T, withStore bool) *fleet {
 		Cluster: testnode.NewCluster(t, link.NetworkOptions{Fault: delay}), t: t, events: map[string]events.Data{},
 	}
 	f.Config = ringfleet.Config{API: new(ringfleet.APIConfig), TicketKeys: [][]byte{bytes.Repeat([]byte{1}, 32)}}
-	f.Config.Gateway.DrainTime = 3 * time.Second
 	if withStore {
 		f.Config.Store = testdb.Quick(t, filepath.Join(t.TempDir(), "ringfleet.db"))
 		f.Config.HistoryRetention = 24 * time.Hour

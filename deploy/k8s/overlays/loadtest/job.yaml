@@ -32,6 +32,7 @@ spec:
           restartPolicy: Always
           env:
             - {name: RINGFLEET_NODES, value: "3"}
+            - {name: RINGFLEET_PAIR_RATE, value: "0"} # the generator's users call each other again and again
           resources: &resources
             requests:
               cpu: "1"

@@ -96,7 +96,7 @@ func (c *chaosRun) start(ctx context.Context) error {
 		}
 	}
 	var err error
-	args := nodeFlags(c.load.Timers)
+	args := append(nodeFlags(c.load.Timers), "--pair-rate", "0") // the load generator repeats its pairs
 	if c.options.backend {
 		if c.services, err = startServices(ctx); err != nil {
 			return err

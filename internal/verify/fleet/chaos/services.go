@@ -55,19 +55,24 @@ func startServices(ctx context.Context) (s *services, err error) {
 	s.mock = pushmock.Start(s)
 	s.mock.Observe(s.onPush)
 	key, signing := filepath.Join(s.dir, "key"), filepath.Join(s.dir, "whsec")
+	gossip := filepath.Join(s.dir, "gossip-keys")
 	s.flags = []string{
-		"--auth", "jwt", "--token-secret-file", key, "--store", s.backend.StoreFile, "--history-retention", "720h",
+		"--auth", "jwt", "--token-secret-file", key, "--store", s.backend.StoreFile,
 		"--push-apps-file", s.mock.AppsFile(), "--links-url", "https://ring.example", "--links-key-file", key,
 		"--webhook-url", s.backend.WebhookURL, "--webhook-secret-file", signing,
 		"--may-invite-url", s.backend.MayInviteURL, "--may-invite-secret-file", signing,
-		"--may-invite-timeout", "5s", // the hook shares its process with all phones
+		"--gossip-keys-file", gossip,
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	var registering sync.WaitGroup
 	registering.Go(func() { s.register(ctx) })
 	s.Cleanup(func() { cancel(); registering.Wait() })
 	whsec := "whsec_" + base64.StdEncoding.EncodeToString(s.backend.Secret)
-	return s, errors.Join(os.WriteFile(key, []byte(s.secret), 0o600), os.WriteFile(signing, []byte(whsec), 0o600))
+	return s, errors.Join(
+		os.WriteFile(key, []byte(s.secret), 0o600),
+		os.WriteFile(signing, []byte(whsec), 0o600),
+		os.WriteFile(gossip, base64.StdEncoding.AppendEncode(nil, []byte(s.secret[:32])), 0o600),
+	)
 }
 
 func (s *services) close() {
@@ -99,7 +104,7 @@ func (s *services) Errorf(format string, args ...any) {
 
 // token implements generator.Chaos.Token.
 func (s *services) token(_ context.Context, user invitation.User) (string, error) {
-	claims := jwt.MapClaims{"sub": string(user), "exp": time.Now().Add(time.Hour).Unix()}
+	claims := jwt.MapClaims{"aud": "ringfleet", "sub": string(user), "exp": time.Now().Add(time.Hour).Unix()}
 	return jwt.NewWithClaims(jwt.SigningMethodHS256, claims).SignedString([]byte(s.secret))
 }
 

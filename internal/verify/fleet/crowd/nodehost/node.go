@@ -17,7 +17,6 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/events"
-	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/verify/fleet/crowd/child"
 	"github.com/ringfleet/ringfleet/store/sqlite"
@@ -61,12 +60,12 @@ type Node struct {
 // Start starts a node, and waits until it serves. The carrier is for devices in the same process.
 func Start(ctx context.Context, p *child.Process, c Config, log io.Writer) (*Node, client.Carrier, error) {
 	config := ringfleet.Config{
-		Name:          c.Name,
-		Authenticator: auth.Development{},
-		CallGrace:     c.CallGrace,
-		TicketKeys:    [][]byte{c.TicketKey},
-		Logger:        slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: c.LogLevel})),
-		Gateway:       gateway.Config{MaxConnections: maxConnections},
+		Name:           c.Name,
+		Authenticator:  auth.Development{},
+		CallGrace:      c.CallGrace,
+		TicketKeys:     [][]byte{c.TicketKey},
+		Logger:         slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: c.LogLevel})),
+		MaxConnections: maxConnections,
 		Cluster: &ringfleet.ClusterConfig{
 			Name: "crowd", Join: c.Join, GossipAddress: child.Loopback, PeerAddress: child.Loopback,
 			JoinTimeout: child.Patience, // the node must not serve alone because the others are slow
@@ -74,7 +73,7 @@ func Start(ctx context.Context, p *child.Process, c Config, log io.Writer) (*Nod
 		},
 	}
 	if c.Embedded {
-		config.Gateway.LoginRate = embeddedLoginRate
+		config.LoginRate = embeddedLoginRate
 	}
 	if c.Backend != nil {
 		if err := c.Backend.addTo(&config); err != nil {
@@ -102,7 +101,6 @@ func (b *Backend) addTo(config *ringfleet.Config) error {
 		return err
 	}
 	config.Events.Sinks = []events.SinkConfig{{Name: "webhook", Sink: webhook}}
-	config.HistoryRetention = 30 * 24 * time.Hour
 	config.Store, err = sqlite.Open(b.Store)
 	return err
 }

@@ -1,0 +1,83 @@
+package ringfleet
+
+import (
+	"errors"
+	"net"
+
+	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/telemetry/observe"
+)
+
+// This file has the checks that keep strangers out of a node's addresses.
+
+// checkAccess returns an error for each address that would let somebody in who has no key, token or certificate.
+func (c Config) checkAccess() error {
+	var m mistakes
+	if c.isDevelopment() {
+		m.want(!isExposed(c.ClientAddress), "ClientAddress %q is not on loopback, and development authentication lets "+
+			"anybody log in as any user: listen on 127.0.0.1, or configure token keys", c.ClientAddress)
+	}
+	if err := observe.CheckAccess(c.AdminAddress, c.AdminTokenFile, c.InsecureAdmin); err != nil {
+		m.want(false, "%w", err)
+	}
+	if api := c.API; api != nil && api.TokensFile == "" {
+		address := api.address()
+		if c.isProduction() {
+			m.want(address == "", "API.Address needs API.TokensFile, because otherwise any program that reaches it can "+
+				"call as any user: set API.TokensFile, or give the API no address")
+		} else {
+			m.want(!isExposed(address), "API.Address %q is not on loopback, and without tokens anyone who reaches it can "+
+				"call as any user: set API.TokensFile, or listen on 127.0.0.1", address)
+		}
+	}
+	return errors.Join(append(m, c.checkClusterAccess())...)
+}
+
+func (c Config) checkClusterAccess() error {
+	cluster := c.Cluster
+	if cluster == nil || cluster.Insecure {
+		return nil
+	}
+	var m mistakes
+	if cluster.gossipsOnSockets() && len(cluster.GossipKeys) == 0 {
+		// On loopback a development node could join, in which anybody logs in as any user.
+		m.want(!c.isProduction() && !isExposed(cluster.GossipAddress),
+			"Cluster.GossipAddress %q has no keys, so anyone who reaches it can join: give all nodes the same "+
+				"Cluster.GossipKeys (a key: openssl rand -base64 32), or, on a network of their own, set Cluster.Insecure",
+			cluster.GossipAddress)
+	}
+	if cluster.Link == nil && cluster.TLS == nil {
+		m.want(!isExposed(cluster.PeerAddress),
+			"Cluster.PeerAddress %q is not on loopback, and without certificates anyone who reaches it can read or forge "+
+				"messages: give each node Cluster.TLS, or, on a network of their own, set Cluster.Insecure",
+			cluster.PeerAddress)
+	}
+	return errors.Join(m...)
+}
+
+// isExposed reports whether other machines can reach a host:port. It is false for a malformed address, because the
+// node cannot listen there.
+func isExposed(address string) bool {
+	_, _, err := net.SplitHostPort(address)
+	return err == nil && auth.CheckLoopback(address) != nil
+}
+
+// warnOfOpenings logs each protection that the configuration has turned off.
+func (c Config) warnOfOpenings() {
+	if c.isDevelopment() {
+		c.Logger.Warn("development authentication is on: clients on this machine may log in as any user",
+			"hint", "in production set --auth jwt (Config.Authenticator)")
+	}
+	if c.Cluster != nil && c.Cluster.Insecure {
+		c.Logger.Warn("insecure-cluster is set: anyone who reaches the gossip and peer addresses can join the cluster",
+			"hint", "set --gossip-keys-file and --peer-tls-cert-file (Cluster.GossipKeys and Cluster.TLS)")
+	}
+	if c.InsecureAdmin && c.AdminTokenFile == "" {
+		c.Logger.Warn("insecure-admin is set: anyone who reaches the admin address can see the cluster and change its members",
+			"hint", "set --admin-tokens-file (Config.AdminTokenFile)")
+	}
+	if c.API.isUnencrypted() {
+		c.Logger.Warn("the API is served without TLS: tokens can be read on the network",
+			"hint", "set --api-tls-cert-file and --api-tls-key-file (API.ClientTLS), unless a proxy adds TLS")
+	}
+}

@@ -1,0 +1,46 @@
+// Package local keeps the handlers that need no token to the programs of this machine.
+package local
+
+import (
+	"net"
+	"net/http"
+	"net/netip"
+	"strings"
+)
+
+// proxyHeaders show that a request has come through a proxy, and so perhaps from another machine.
+var proxyHeaders = []string{"Forwarded", "X-Forwarded-For", "X-Real-Ip", "Via"}
+
+// Only passes the requests of this machine on to next, and answers all other requests with 403 and the given message.
+func Only(next http.Handler, message string) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !isLocal(r) {
+			http.Error(w, message, http.StatusForbidden)
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+func isLocal(r *http.Request) bool {
+	for _, name := range proxyHeaders {
+		if r.Header.Get(name) != "" {
+			return false
+		}
+	}
+	// A pipe or a Unix socket has no IP address.
+	if from, err := netip.ParseAddrPort(r.RemoteAddr); err == nil && !from.Addr().Unmap().IsLoopback() {
+		return false
+	}
+	// With DNS rebinding a web page reaches loopback under its own host name.
+	return IsHost(r.Host)
+}
+
+// IsHost reports whether a host, with or without a port, is localhost or a loopback address.
+func IsHost(address string) bool {
+	host, _, err := net.SplitHostPort(address)
+	if err != nil {
+		host = strings.Trim(address, "[]")
+	}
+	return host == "localhost" || net.ParseIP(host).IsLoopback()
+}
