@@ -129,7 +129,8 @@ func endTheLibrarysSession(t *testing.T, libraryOffline bool, asked int) {
 }
 
 func TestAMistakenRequestForOneSessionEndsNone(t *testing.T) {
-	embedded(t, ringfleet.Config{API: &ringfleet.APIConfig{}}, func(t *testing.T, node *ringfleet.Node) {
+	synctest.Test(t, func(t *testing.T) {
+		node := testnode.Start(t, ringfleet.Config{API: &ringfleet.APIConfig{}})
 		ann, bob := signIn(t, node, inSession("ann", "s", time.Hour)), signIn(t, node, inSession("bob", "", time.Hour))
 		out, in := ann.calls(t, bob)
 		if err := node.EndSession(t.Context(), "bob", ""); connect.CodeOf(err) != connect.CodeInvalidArgument {

@@ -57,9 +57,8 @@ func registered(t *testing.T) (metrics map[string]values, histograms map[string]
 	}
 	defer turn.Close()
 	node, err := ringfleet.Start(ringfleet.Config{
-		Collectors: []prometheus.Collector{turn.Collector()},
-
-		Cluster:       &ringfleet.ClusterConfig{PeerAddress: "127.0.0.1:0", GossipAddress: "127.0.0.1:0"},
+		Collectors:    []prometheus.Collector{turn.Collector()},
+		Cluster:       &ringfleet.ClusterConfig{PeerAddress: "127.0.0.1:0", GossipAddress: "127.0.0.1:0", Insecure: true},
 		Authenticator: authenticator,
 		ClientAddress: "127.0.0.1:0", ClientTLS: clientTLS(t),
 		Events: events.Config{

@@ -282,7 +282,7 @@ func TestALoginEndsAtOnceAfterACrashAndAJoin(t *testing.T) {
 			<-o.patient.dismissed
 		},
 	} {
-		runOffice(t, name, nil, func(o *office) {
+		runOffice(t, name, func(c *ringfleet.Config) { c.SingleDevice = true }, func(o *office) {
 			o.must(o.patient.Close())
 			o.wait(time.Second)
 			o.patient = o.plugIn(1, client.Options{User: "patient", Device: "second-tab"})

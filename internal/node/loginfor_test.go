@@ -59,6 +59,7 @@ func TestLoginDisplacesADisconnectedCall(t *testing.T) {
 	for _, fault := range []string{"no network", "lost node"} {
 		synctest.Test(t, func(t *testing.T) {
 			f := newFleet(t, peers.NetworkOptions{})
+			f.Config.SingleDevice = true
 			f.Config.Events.Links = &events.Links{Base: "https://ring.example", Key: make([]byte, 32)}
 			a, b := f.Start("a"), f.Start("b")
 			f.Start("c")

@@ -14,6 +14,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/saved"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
+	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/store"
 )
 
@@ -88,20 +89,20 @@ func TestTheDefaultRetentionAppliesOnlyToANewHistory(t *testing.T) {
 		earlier func(*testing.T, *store.Store)
 		kept    int // of the records that are 20, 40 and 400 days old
 	}{
-		"a new store":  {func(t *testing.T, s *store.Store) { runForAnHour(t, s, 0) }, 1},
-		"a year":       {func(t *testing.T, s *store.Store) { runForAnHour(t, s, 365*day) }, 3},
-		"a week":       {func(t *testing.T, s *store.Store) { runForAnHour(t, s, 7*day) }, 3},
+		"a new store":  {func(t *testing.T, s *store.Store) { runForAMinute(t, s, 0) }, 1},
+		"a year":       {func(t *testing.T, s *store.Store) { runForAMinute(t, s, 365*day) }, 3},
+		"a week":       {func(t *testing.T, s *store.Store) { runForAMinute(t, s, 7*day) }, 3},
 		"no retention": {func(*testing.T, *store.Store) {}, 3},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			s := testdb.SQLite(t)
 			c.earlier(t, s)
 			for _, age := range []time.Duration{20, 40, 400} {
-				addMissed(t, s, "carol", age*day)
+				addMissed(t, s, invitation.User(fmt.Sprint("caller-", age)), age*day)
 			}
-			runForAnHour(t, s, 0)
+			runForAMinute(t, s, 0)
 			pass(2 * day)
-			status := runForAnHour(t, s, 0)
+			status := runForAMinute(t, s, 0)
 			records, err := s.History(t.Context(), store.Query{Limit: 10})
 			must(t, err)
 			warns := strings.Contains(fmt.Sprint(status.Warnings), "set --history-retention")
@@ -112,10 +113,10 @@ func TestTheDefaultRetentionAppliesOnlyToANewHistory(t *testing.T) {
 	}
 }
 
-func runForAnHour(t *testing.T, s *store.Store, retention time.Duration) ringfleet.Status {
+func runForAMinute(t *testing.T, s *store.Store, retention time.Duration) ringfleet.Status {
 	t.Helper()
 	n := testnode.StartWithoutCleanup(t, ringfleet.Config{Store: s, HistoryRetention: retention})
 	defer testnode.Shutdown(t, n)
-	pass(time.Hour)
+	pass(time.Minute)
 	return n.Status()
 }

@@ -18,7 +18,7 @@ func (h downQueue) Lost(error)                {}
 // TestForgedStamp: with the policy "single", a device cannot make its login win forever by sending a stamp that no node
 // has assigned.
 func TestForgedStamp(t *testing.T) {
-	node := testnode.Start(t, ringfleet.Config{})
+	node := testnode.Start(t, ringfleet.Config{SingleDevice: true})
 	login := func(device invitation.Device, resume bool, stamp uint64) downQueue {
 		t.Helper()
 		h := make(downQueue, 10)
