@@ -69,8 +69,8 @@ type Config struct {
 	// are derived from Cluster.GossipKeys, or else from the key of Events.Links. Without those, a node that runs alone
 	// makes a key, and keeps it in the file ringfleet.ticket-key in SpoolDir. A development node has a fixed key.
 	TicketKeys [][]byte
-	// PeerMessages lets users send each other texts without a call, if one of them may invite the other. By default only
-	// the two sides of a call can exchange texts.
+	// PeerMessages lets users send each other texts without a call, if the sender may invite the receiver. By default
+	// only the two sides of a call can exchange texts.
 	PeerMessages bool
 	// PresenceActivity lets presence queries say who is in a call or has do-not-disturb. A user learns that only about
 	// users whom they may invite. By default presence says only who is online.

@@ -27,7 +27,7 @@ func (p *phone) useMail() *mail {
 // SendMessage sends a text to the connected devices of a user, without a call, and waits until one of them has it. It
 // returns false if the user has no connected device: the text is not stored. Texts to the same user arrive in order.
 //
-// The node needs the setting --peer-messages, and one of the two users must be allowed to invite the other. Otherwise
+// The node needs the setting --peer-messages, and this user must be allowed to invite the receiver. Otherwise
 // the error is FORBIDDEN. The other errors are [ErrNoReceipt], [ErrNotLoggedIn], and the errors of [Call.Send]. If ctx
 // is done first, the text may still arrive.
 func (c *Client) SendMessage(ctx context.Context, to invitation.User, text string) (received bool, err error) {
