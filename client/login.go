@@ -21,8 +21,8 @@ const loginPatience = 15 * time.Second
 // each new cause with [slog.Default] instead. Logout and Close stop the attempts.
 //
 // Login tries until ctx is done, and the error then also wraps the last failure. If ctx has no deadline, Login also
-// returns the first failure after 15 s in which no node has answered, so that a program with a wrong URL ends. If a node
-// rejects the login for good, Login returns at once with an error that wraps an [invitation.End], such as
+// returns the first failure after 15 s in which no node has answered, so that a program with a wrong URL ends. If a
+// node rejects the login for good, Login returns at once with an error that wraps an [invitation.End], such as
 // EndUnauthorized.
 func (c *Client) Login(ctx context.Context) error { return c.login(ctx, nil) }
 
@@ -88,7 +88,8 @@ type setupError struct{ error }
 
 func (e setupError) Unwrap() error { return e.error }
 
-// mayRetryLogin reports whether a Login that has lasted for the given time goes on after an attempt has failed with err.
+// mayRetryLogin reports whether a Login that has lasted for the given time goes on after an attempt has failed with
+// err.
 func mayRetryLogin(ctx context.Context, err error, lasted time.Duration) bool {
 	if end, hasEnd := endOf(err); hasEnd {
 		return end.End.Reconnect()

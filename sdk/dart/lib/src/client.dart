@@ -168,8 +168,8 @@ interface class Client {
   ///
   /// It tries again while no node can be reached or the token function fails. [connectionChanges] reports each failure,
   /// and the log gets each new cause. A Flutter app or a page waits until the login succeeds. In any other program the
-  /// first failure after 15 seconds fails the login, so that a script with a wrong URL ends. A login that a node rejects
-  /// for good fails at once.
+  /// first failure after 15 seconds fails the login, so that a script with a wrong URL ends. A login that a node
+  /// rejects for good fails at once.
   ///
   /// During a session it does the same as [networkChanged].
   Future<void> login() => _session.login();
@@ -280,8 +280,8 @@ interface class Client {
 
   /// Removes the registrations of this device, or only the one for [app]. Await it before the user's last [logout].
   ///
-  /// With [token] it also finds a registration that was made under another device name. Without it, the method fails with
-  /// [ErrorCode.invalidArgument] if [device] is random and this client has registered nothing.
+  /// With [token] it also finds a registration that was made under another device name. Without it, the method fails
+  /// with [ErrorCode.invalidArgument] if [device] is random and this client has registered nothing.
   Future<void> unregisterPush({String? app, String? token}) async {
     await _queries.ask(QueryKind.unregisterPush, () => {'app': app, 'token': token});
     if (_ownsRegistration || (token ?? '').isNotEmpty) return;

@@ -83,8 +83,8 @@ export interface ClientOptions {
    */
   joinable?: boolean;
   /**
-   * Lets calls have more than two users and be transferred, if the apps of all members allow it. It includes `joinable`.
-   * The element and `startPhone` turn it on unless one of the two options is false.
+   * Lets calls have more than two users and be transferred, if the apps of all members allow it. It includes
+   * `joinable`. The element and `startPhone` turn it on unless one of the two options is false.
    */
   groups?: boolean;
   /** Called with every frame and every change of state. */
@@ -127,7 +127,8 @@ export interface Client {
   /**
    * Logs in, and tries again while no node can be reached or the token function fails. The event `connection` reports
    * each failure with the state `connecting`, and the console gets each new cause. A page or an app waits until the
-   * login succeeds. In Node.js the first failure after 15 s rejects the promise, so that a script with a wrong URL ends.
+   * login succeeds. In Node.js the first failure after 15 s rejects the promise, so that a script with a wrong URL
+   * ends.
    *
    * Rejects with a {@link RingfleetError} if the node rejects the login for good, for example as UNAUTHORIZED.
    * Aborting `signal` gives up the login. After a successful login the client reconnects by itself. During a session it

@@ -15,8 +15,8 @@ export interface TokenOptions {
   expireMs?: number;
   /**
    * The id of the user's sign-in at your back end, which becomes the claim `sid`. With it, `endSession` of the API logs
-   * out the devices of this sign-in and stops their pushes. It must stay the same when the token is renewed, and it must
-   * be no secret, so do not pass the value of a cookie.
+   * out the devices of this sign-in and stops their pushes. It must stay the same when the token is renewed, and it
+   * must be no secret, so do not pass the value of a cookie.
    */
   session?: string;
   /** The nodes' `--token-audience`. The default is "ringfleet". */

@@ -39,7 +39,7 @@ export interface SessionHost {
   readonly timers?: TimerFunctions | undefined;
   readonly profile?: Profile;
   readonly groups?: () => boolean;
-  /** Whether a first login that reaches no node, or gets no token, is tried again. Agora's interface does not do that. */
+  /** Whether a first login that reaches no node, or gets no token, is tried again. Agora's interface does not. */
   readonly retriesLogin: boolean;
   /** Returns the token for a login, undefined for none. `refused` says that a node has rejected the last token. */
   token(refused: boolean): string | undefined | Promise<string | undefined>;
