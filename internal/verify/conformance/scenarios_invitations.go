@@ -19,7 +19,7 @@ var invitationScenarios = []scenario{
 	{name: "invitation/callee-stays-offline", play: calleeStaysOffline},
 	{name: "invitation/callee-comes-online", play: calleeComesOnline, both: true},
 	{name: "invitation/late-listener", play: lateListener},
-	{name: "invitation/answered-on-another-device", play: answeredElsewhere, site: manyDevices},
+	{name: "invitation/answered-on-another-device", play: answeredElsewhere},
 	{name: "invitation/invalid-arguments", play: invalidArguments},
 	{name: "invitation/largest-texts", play: largestTexts, both: true},
 	{name: "invitation/refusal-is-cut", play: refusalIsCut},

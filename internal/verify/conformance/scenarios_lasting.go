@@ -10,7 +10,7 @@ var lastingScenarios = append(
 	scenario{name: "last/restart", play: callOutlivesRestart, both: true},
 	scenario{name: "last/logout", play: logoutLeavesSeat},
 	scenario{name: "last/hold", play: holdIsSeen},
-	scenario{name: "last/not-joinable", play: peerIsNotJoinable, site: manyDevices},
+	scenario{name: "last/not-joinable", play: peerIsNotJoinable},
 )
 
 // joinableCall returns both ends of a call that new legs can join, after each has sent a message.

@@ -19,7 +19,7 @@ var pushScenarios = []scenario{
 	{name: "push/for-another-user", play: pushForAnotherUser},
 	{name: "push/wakes-a-suspended-app", play: pushWakesSuspendedApp, needs: suspension},
 	{name: "push/dead-connection", play: pushOnDeadConnection},
-	{name: "push/unregistered", play: pushUnregistered},
+	{name: "push/unregistered", play: pushUnregistered, site: singleDevice},
 	{name: "push/malformed", play: malformedPush},
 }
 

@@ -14,7 +14,7 @@ var sessionScenarios = []scenario{
 	{name: "session/login-and-logout", play: loginAndLogout},
 	{name: "session/no-tokens", play: loginWithoutTokens, site: shortGraces},
 	{name: "session/logout-cancels", play: logoutCancels},
-	{name: "session/login-on-another-device", play: remoteLogin},
+	{name: "session/login-on-another-device", play: remoteLogin, site: singleDevice},
 	{name: "ending/reconnects", play: endingsThatReconnect},
 	{name: "ending/final", play: finalEndings},
 	{name: "ending/of-an-unknown-code", play: unknownEndings},

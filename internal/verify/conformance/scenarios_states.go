@@ -57,8 +57,8 @@ func stateScenarios() (all []scenario) {
 func underBothPolicies(list ...scenario) (all []scenario) {
 	for _, single := range list {
 		multi := single
-		single.name += "/single"
-		multi.name, multi.site = multi.name+"/multi", manyDevices
+		single.name, single.site = single.name+"/single", singleDevice
+		multi.name += "/multi"
 		all = append(all, single, multi)
 	}
 	return all

@@ -11,12 +11,12 @@ import (
 
 var userScenarios = []scenario{
 	{name: "user/online", play: whoIsOnline},
-	{name: "user/activity", play: activity},
+	{name: "user/activity", play: activity, site: optionalQueries},
 	{name: "user/busy", play: setBusy},
 	{name: "user/do-not-disturb", play: doNotDisturb},
 	{name: "user/missed-calls", play: missedCalls},
 	{name: "user/recent-calls", play: recentCalls},
-	{name: "user/messages", play: peerMessages, both: true},
+	{name: "user/messages", play: peerMessages, both: true, site: optionalQueries},
 }
 
 func whoIsOnline(s *scene) {

@@ -22,12 +22,13 @@ import (
 type siteKind int
 
 const (
-	usual        siteKind = iota // one node with tokens, pushes and history
-	manyDevices                  // the same with the device policy multi
-	shortGraces                  // one node without tokens that gives up a lost device after shortGrace
-	ownNode                      // one node that the scenario may kill
-	ownPair                      // a cluster of two that the scenario may kill
-	ownThreesome                 // the same with three
+	usual           siteKind = iota // one node with tokens, pushes and a store, and otherwise the defaults
+	singleDevice                    // the same with the device policy single
+	optionalQueries                 // the same with the activity in presence, and with messages without a call
+	shortGraces                     // one node without tokens that gives up a lost device after shortGrace
+	ownNode                         // one node that the scenario may kill
+	ownPair                         // a cluster of two that the scenario may kill
+	ownThreesome                    // the same with three
 )
 
 const (
@@ -37,13 +38,16 @@ const (
 	linksURL = "https://links.invalid"
 )
 
-// patientNode are settings with which neither a timer nor a rate interferes, even on a slow machine.
+// everyNode are the settings of all nodes. The scenarios reach a node only through its client address.
+var everyNode = []string{"--api-address", "off"}
+
+// patientNode are the settings of the nodes that are killed. With them a call outlasts a restart on a slow machine, the
+// mixed calls stay within the rates, and each client stays on the node that its scenario has chosen.
 var patientNode = []string{
 	"--no-response", "5m", "--expire", "5m", "--accept-window", "2m",
 	"--grace", longGrace.String(), "--call-grace", longGrace.String(),
-	"--login-timeout", "1m", "--max-queue-delay", "-1s", "--send-rate", "1000", "--send-burst", "1000",
-	"--presence-activity",
-	"--presence-rate", "1000", "--login-rate-per-user", "0", "--balance=false", "--peer-messages", "--api-address", "off",
+	"--max-queue-delay", "-1s", "--send-rate", "1000", "--send-burst", "1000", "--pair-rate", "0",
+	"--presence-rate", "1000", "--login-rate-per-user", "0", "--balance=false", "--store", "off",
 }
 
 // A site is a node or a cluster.
@@ -82,6 +86,7 @@ func newSites(binary string) (*sites, error) {
 	s.Cleanup(func() { _ = os.RemoveAll(folder) }) // it is a temporary folder
 	return s, errors.Join(
 		os.WriteFile(s.path("secret"), s.secret, 0o600),
+		os.WriteFile(s.path("gossip-key"), base64.StdEncoding.AppendEncode(nil, s.secret[:32]), 0o600),
 		os.WriteFile(s.path("links-key"), base64.StdEncoding.AppendEncode(nil, s.secret), 0o600),
 	)
 }
@@ -128,12 +133,17 @@ func (s *sites) build(ctx context.Context) error {
 
 func (s *sites) start(ctx context.Context, kind siteKind) (at *site, err error) {
 	at = &site{secret: s.secret}
-	nodes, args := 1, []string{"--auth", "jwt", "--token-secret-file", s.path("secret"), "--token-profiles"}
+	nodes, args := 1, []string{
+		"--auth", "jwt", "--token-secret-file", s.path("secret"), "--token-profiles",
+		"--gossip-keys-file", s.path("gossip-key"),
+	}
 	switch kind {
 	case usual:
-		args = append(args, s.pushAndHistory("single.db")...)
-	case manyDevices:
-		args = slices.Concat(args, s.pushAndHistory("multi.db"), []string{"--device-policy", "multi"})
+		args = append(args, s.pushAndHistory("usual.db")...)
+	case singleDevice:
+		args = slices.Concat(args, s.pushAndHistory("single.db"), []string{"--device-policy", "single"})
+	case optionalQueries:
+		args = slices.Concat(args, s.pushAndHistory("queries.db"), []string{"--presence-activity", "--peer-messages"})
 	case shortGraces:
 		at.secret, args = nil, []string{"--grace", shortGrace.String(), "--call-grace", shortGrace.String()}
 	case ownNode:
@@ -142,7 +152,10 @@ func (s *sites) start(ctx context.Context, kind siteKind) (at *site, err error) 
 	case ownThreesome:
 		nodes = 3
 	}
-	config := fleet.Config{Binary: s.binary, Args: slices.Concat(patientNode, args), ReadyIn: startTimeout}
+	if kind >= ownNode {
+		args = append(args, patientNode...)
+	}
+	config := fleet.Config{Binary: s.binary, Args: slices.Concat(everyNode, args), ReadyIn: startTimeout}
 	if at.Fleet, err = fleet.New(config); err != nil {
 		return nil, err
 	}
@@ -167,7 +180,7 @@ func (s *sites) pushAndHistory(store string) []string {
 		s.mock = pushmock.Start(s)
 	}
 	return []string{
-		"--store", s.path(store), "--history-retention", "1h",
+		"--store", s.path(store),
 		"--push-apps-file", s.mock.AppsFile(), "--links-url", linksURL, "--links-key-file", s.path("links-key"),
 	}
 }
@@ -209,7 +222,8 @@ func (s *sites) Fatalf(format string, args ...any) { s.Errorf(format, args...) }
 // token returns a token for a user that expires after a time. No two tokens are equal.
 func (at *site) token(user string, life time.Duration) string {
 	claims := jwt.MapClaims{
-		"sub": user, "exp": time.Now().Add(life).Unix(), "jti": rand.Text(), "name": nameOf(user), "picture": pictureOf(user),
+		"sub": user, "aud": "ringfleet", "exp": time.Now().Add(life).Unix(), "jti": rand.Text(),
+		"name": nameOf(user), "picture": pictureOf(user),
 	}
 	token, _ := jwt.NewWithClaims(jwt.SigningMethodHS256, claims).SignedString(at.secret) // HMAC takes any key
 	return token

@@ -256,9 +256,9 @@ describe("the element in trouble", { concurrency: inFirefox ? 1 : 2, timeout: 60
 
   test("a transfer shows names instead of ids, also if it returns to a page that has not seen the name", async (t) => {
     const [desk, patient, doctor] = await Promise.all([
-      open(t, "desk", { user: "u_1", name: "Desk", groups: true }),
-      open(t, "patient", { user: "u_2", name: "Maria", groups: true }),
-      open(t, "doctor", { user: "u_3", name: "Dr. Lee", groups: true }),
+      open(t, "desk", { user: "u_1", name: "Desk" }),
+      open(t, "patient", { user: "u_2", name: "Maria" }),
+      open(t, "doctor", { user: "u_3", name: "Dr. Lee" }),
     ]);
     await dial(patient, "u_1", false);
     await reaches(desk, "incoming");
