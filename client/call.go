@@ -59,8 +59,6 @@ type CallOptions struct {
 	Video     bool              // see [LocalInvitation.SetVideo]
 	// Consulted lets [Call.Add] reach a user who is busy only with a second call of this user. The accept ends that call.
 	Consulted bool
-	// Returns makes a [Call.Transfer] ring this user again if nobody takes the call; see [Call.Returned].
-	Returns bool
 }
 
 // CallState is the state of a [Call].
