@@ -89,12 +89,7 @@ func lateLogin(t *testing.T, nodes int, resume, halfOpen bool) {
 		},
 	})
 	defer alice.Close()
-	if !resume {
-		lag.Store(true)
-		if alice.Login(t.Context()) == nil {
-			t.Fatal("the slow login has succeeded")
-		}
-	}
+	lag.Store(!resume) // Login gives up the lagging attempt, and succeeds with the next one
 	if err := alice.Login(t.Context()); err != nil {
 		t.Fatal(err)
 	}

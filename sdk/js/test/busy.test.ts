@@ -10,7 +10,7 @@ import type { Phone } from "./phone.js";
 let node: TestNode;
 let alice: Phone;
 before(async () => {
-  node = await TestNode.start("--login-rate-per-user", "0", "--send-rate", "1000", "--device-policy", "multi");
+  node = await TestNode.start("--login-rate-per-user", "0", "--send-rate", "1000");
   alice = phone(node, "alice");
   await alice.client.login();
 });

@@ -9,7 +9,7 @@ import { assertFree, connect, heard, numbers, talker } from "./talker.js";
 
 let node: TestNode;
 before(async () => {
-  node = await TestNode.start("--login-rate-per-user", "0", "--device-policy", "multi");
+  node = await TestNode.start("--login-rate-per-user", "0");
 });
 after(() => (node as TestNode | undefined)?.kill());
 
