@@ -26,7 +26,7 @@ var invitationScenarios = []scenario{
 	{name: "invitation/burst-of-escaped-offers", play: burstOfEscapedOffers},
 	{name: "race/cancel-before-the-confirm", play: cancelBeforeConfirm, both: true},
 	{name: "race/cancel-after-the-confirm", play: cancelAfterConfirm},
-	{name: "race/accept-against-cancel", play: acceptAgainstCancel, both: true},
+	{name: "race/accept-against-cancel", play: acceptAgainstCancel, both: true, site: manyCalls},
 	{name: "group/one-accept-wins", play: groupHasOneWinner},
 	{name: "group/open", play: openGroup},
 	{name: "group/canceled", play: groupCanceled},

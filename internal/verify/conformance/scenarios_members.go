@@ -18,7 +18,7 @@ var memberScenarios = []scenario{
 	{name: "members/transfer-returns", play: transferReturns},
 	{name: "members/transfer-taken-back", play: transferIsTakenBack},
 	{name: "members/ring-after-move", play: ringOutlastsMove},
-	{name: "members/errors", play: addFails},
+	{name: "members/errors", play: addFails, site: singleDevice},
 	{name: "members/open", play: openCallIsJoined, both: true},
 	{name: "members/move", play: memberMoves, both: true},
 }

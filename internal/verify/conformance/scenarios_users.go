@@ -15,7 +15,7 @@ var userScenarios = []scenario{
 	{name: "user/busy", play: setBusy},
 	{name: "user/do-not-disturb", play: doNotDisturb},
 	{name: "user/missed-calls", play: missedCalls},
-	{name: "user/recent-calls", play: recentCalls},
+	{name: "user/recent-calls", play: recentCalls, site: manyCalls},
 	{name: "user/messages", play: peerMessages, both: true, site: optionalQueries},
 }
 

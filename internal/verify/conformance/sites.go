@@ -25,6 +25,7 @@ const (
 	usual           siteKind = iota // one node with tokens, pushes and a store, and otherwise the defaults
 	singleDevice                    // the same with the device policy single
 	optionalQueries                 // the same with the activity in presence, and with messages without a call
+	manyCalls                       // the same with rates that let one user call another again and again
 	shortGraces                     // one node without tokens that gives up a lost device after shortGrace
 	ownNode                         // one node that the scenario may kill
 	ownPair                         // a cluster of two that the scenario may kill
@@ -41,13 +42,15 @@ const (
 // everyNode are the settings of all nodes. The scenarios reach a node only through its client address.
 var everyNode = []string{"--api-address", "off"}
 
+var highRates = []string{"--send-rate", "1000", "--send-burst", "1000", "--pair-rate", "0"}
+
 // patientNode are the settings of the nodes that are killed. With them a call outlasts a restart on a slow machine, the
-// mixed calls stay within the rates, and each client stays on the node that its scenario has chosen.
+// mixed calls can log in and ask at any rate, and each client stays on the node that its scenario has chosen.
 var patientNode = []string{
 	"--no-response", "5m", "--expire", "5m", "--accept-window", "2m",
 	"--grace", longGrace.String(), "--call-grace", longGrace.String(),
-	"--max-queue-delay", "-1s", "--send-rate", "1000", "--send-burst", "1000", "--pair-rate", "0",
-	"--presence-rate", "1000", "--login-rate-per-user", "0", "--balance=false", "--store", "off",
+	"--max-queue-delay", "-1s", "--presence-rate", "1000", "--login-rate-per-user", "0",
+	"--balance=false", "--store", "off",
 }
 
 // A site is a node or a cluster.
@@ -144,6 +147,8 @@ func (s *sites) start(ctx context.Context, kind siteKind) (at *site, err error) 
 		args = slices.Concat(args, s.pushAndHistory("single.db"), []string{"--device-policy", "single"})
 	case optionalQueries:
 		args = slices.Concat(args, s.pushAndHistory("queries.db"), []string{"--presence-activity", "--peer-messages"})
+	case manyCalls:
+		args = slices.Concat(args, s.pushAndHistory("many.db"), highRates)
 	case shortGraces:
 		at.secret, args = nil, []string{"--grace", shortGrace.String(), "--call-grace", shortGrace.String()}
 	case ownNode:
@@ -153,7 +158,7 @@ func (s *sites) start(ctx context.Context, kind siteKind) (at *site, err error) 
 		nodes = 3
 	}
 	if kind >= ownNode {
-		args = append(args, patientNode...)
+		args = slices.Concat(args, patientNode, highRates)
 	}
 	config := fleet.Config{Binary: s.binary, Args: slices.Concat(everyNode, args), ReadyIn: startTimeout}
 	if at.Fleet, err = fleet.New(config); err != nil {
