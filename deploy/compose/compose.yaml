@@ -10,9 +10,7 @@ x-settings: &settings
   RINGFLEET_CLIENT_ADDRESS: ":8080"
   RINGFLEET_AUTH: jwt
   RINGFLEET_TOKEN_PUBLIC_KEYS_FILE: /run/secrets/tokens.pem
-  RINGFLEET_TOKEN_AUDIENCE: ringfleet
   RINGFLEET_ORIGINS: ${ORIGINS:-http://localhost:3000}
-  RINGFLEET_SHUTDOWN_TIMEOUT: 10m # a node with many devices waits for their calls to end
 
   RINGFLEET_API_ADDRESS: ":9190"
   RINGFLEET_API_TOKENS_FILE: /run/secrets/api-tokens
@@ -29,15 +27,14 @@ x-settings: &settings
 
   RINGFLEET_STORE: postgres://ringfleet@postgres:5432/ringfleet?sslmode=disable
   PGPASSFILE: /run/secrets/pgpass
-  RINGFLEET_HISTORY_RETENTION: 720h
   RINGFLEET_SPOOL_DIR: /var/lib/ringfleet # records wait here while the store fails
-  RINGFLEET_DEPLOYMENT_ID: # optional; make-secrets writes it to .env
+  RINGFLEET_DEPLOYMENT_ID: ${RINGFLEET_DEPLOYMENT_ID:?run ./make-secrets, which writes it to .env}
 
 x-node: &node
   image: ringfleet
   pull_policy: never # node-1 builds the image
   restart: unless-stopped
-  stop_grace_period: 10m15s # longer than RINGFLEET_SHUTDOWN_TIMEOUT
+  stop_grace_period: 10m15s # longer than the node's shutdown-timeout
   read_only: true
   cap_drop: [ALL]
   secrets: [tokens.pem, api-tokens, admin-tokens, gossip-keys, node.pem, node-key.pem, ca.pem, pgpass]

@@ -6,6 +6,9 @@ import (
 	"context"
 	"flag"
 	"net/http"
+	"os"
+	"os/exec"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -79,7 +82,7 @@ func TestCallThroughTheBalancer(t *testing.T) {
 	})
 }
 
-func TestTheDeploymentIDIsOptional(t *testing.T) {
+func TestTheDeploymentIDIsRequired(t *testing.T) {
 	if !*enabled {
 		t.Skip("run `make compose-test`")
 	}
@@ -88,9 +91,11 @@ func TestTheDeploymentIDIsOptional(t *testing.T) {
 	if got := p.Services["node-1"].Environment["RINGFLEET_DEPLOYMENT_ID"]; got != id {
 		t.Errorf("a new installation has the id %q, want %q", got, id)
 	}
-	p.output("rm", "-f", ".env", "secrets/deployment-id")
-	if config := p.output("docker-compose", "config"); strings.Contains(config, "deployment-id") {
-		t.Errorf("an installation without an id needs its file:\n%s", config)
+	p.output("rm", ".env")
+	config := exec.Command("docker-compose", "config")
+	config.Dir = p.dir
+	if out, err := config.CombinedOutput(); err == nil || !strings.Contains(string(out), "make-secrets") {
+		t.Errorf("without an id Compose says %v:\n%s", err, out)
 	}
 }
 
@@ -99,12 +104,18 @@ func TestNodesHaveTimeToDrain(t *testing.T) {
 		t.Skip("run `make compose-test`")
 	}
 	p := loadProject(t)
+	reference, err := os.ReadFile("../../docs/operators/reference.md")
+	p.check(err)
+	row := regexp.MustCompile("`--shutdown-timeout[^|]*\\| `(\\w+)`").FindSubmatch(reference)
+	if row == nil {
+		t.Fatal("the reference has no default of shutdown-timeout")
+	}
+	takes, err := time.ParseDuration(string(row[1]))
+	p.check(err)
 	for name, s := range p.Services {
 		if s.Image != "ringfleet" {
 			continue
 		}
-		takes, err := time.ParseDuration(s.Environment["RINGFLEET_SHUTDOWN_TIMEOUT"])
-		p.check(err)
 		given, err := time.ParseDuration(s.StopGrace)
 		p.check(err)
 		if given < takes+5*time.Second {

@@ -16,7 +16,7 @@ func TestDocuments(t *testing.T) {
 		"target", "user", "token", "no-create-home", "shell", "system", "now", "previous", "help",
 		"replicas", "from-cluster", "version", "admin", "platform", "from-file", "from-literal", "wait",
 		"api", "from", "to", "key", "jwt-key-file", "jwt-audience", "allow-reconnects", "rate", "duration",
-		"timeout", "grace-period", "max-graceful-termination-sec",
+		"cascade", "timeout", "grace-period", "max-graceful-termination-sec",
 	}
 	for _, name := range []string{"operations.md", "operators/deployment.md", "operators/security.md"} {
 		for _, m := range regexp.MustCompile("[ `(]--([a-z][a-z-]+)").FindAllSubmatch(document(t, name), -1) {

@@ -23,9 +23,21 @@ import (
 
 var chart = filepath.Join(root, "deploy", "helm", "ringfleet")
 
-// baseSecrets gives the chart the secrets that deploy/k8s/base names.
-const baseSecrets = "--set=secrets.gossip=ringfleet-gossip,secrets.peers=ringfleet-peers," +
-	"secrets.admin=ringfleet-admin,secrets.tokens=ringfleet-tokens"
+const (
+	// keySecrets and baseSecrets give the chart the secrets that deploy/k8s/base names.
+	keySecrets = "--set=secrets.gossip=ringfleet-gossip,secrets.peers=ringfleet-peers," +
+		"secrets.admin=ringfleet-admin,secrets.tokens=ringfleet-tokens"
+	baseSecrets = keySecrets + ",secrets.deployment=ringfleet-deployment"
+	noStore     = "--set=settings.store=off"
+)
+
+// chooseStore returns the arguments of Helm, with the store off unless they or the values say something about it.
+func chooseStore(values string, args []string) []string {
+	if strings.Contains(values+strings.Join(args, " "), "store") {
+		return args
+	}
+	return append(args, noStore)
+}
 
 // helm runs a command of Helm that needs no cluster. values is the text of a values file.
 func helm(t *testing.T, values string, args ...string) (string, error) {
@@ -34,7 +46,7 @@ func helm(t *testing.T, values string, args ...string) (string, error) {
 		t.Skip("no helm here: make deploy-test installs it")
 	}
 	var complaints bytes.Buffer
-	cmd := exec.Command("helm", append(args, chart, "--values=-", "--kube-version=1.30.0")...)
+	cmd := exec.Command("helm", append(chooseStore(values, args), chart, "--values=-", "--kube-version=1.30.0")...)
 	cmd.Env = append(os.Environ(), "KUBECONFIG="+os.DevNull) // keeps it away from the developer's cluster
 	cmd.Stdin, cmd.Stderr = strings.NewReader(values), &complaints
 	out, err := cmd.Output()
@@ -103,6 +115,9 @@ components:
 	for _, name := range components {
 		text += "  - ../../components/" + name + "\n"
 	}
+	if !slices.Contains(components, "store") {
+		text += "configMapGenerator: [{name: ringfleet-settings, behavior: merge, literals: [RINGFLEET_STORE=off]}]\n"
+	}
 	dir, err := os.MkdirTemp(overlayPath(t, ".."), "chart")
 	if err != nil {
 		t.Fatal(err)
@@ -161,9 +176,6 @@ var (
 	onlyInChart = regexp.MustCompile(`\.(app\.kubernetes\.io/instance|checksum/settings): `)
 	// kustomize restarts the pods with a hash in the name of the ConfigMap.
 	settingsHash = regexp.MustCompile(`(ringfleet-settings)-\w{10}`)
-	// The manifests keep the old names of these settings, because overlays patch them by name.
-	newNames = strings.NewReplacer("PEER_CERT_", "PEER_TLS_CERT_", "PEER_KEY_", "PEER_TLS_KEY_",
-		"PEER_CA_", "PEER_TLS_CA_", "ADMIN_TOKEN_", "ADMIN_TOKENS_", "TOKEN_PUBLIC_KEYS", "TOKEN_PUBLIC_KEYS_FILE")
 )
 
 // emptyRollingUpdate is only in the chart, where it lets Helm remove the field later. It would break an overlay's
@@ -188,7 +200,7 @@ func TestChartMatchesManifests(t *testing.T) {
 				if slices.Contains(components, "tls") { // the manual tells the users of overlays to change this
 					line = strings.Replace(line, "averageValue: 300Mi", "averageValue: 640Mi", 1)
 				}
-				surplus[newNames.Replace(settingsHash.ReplaceAllString(line, "$1"))]--
+				surplus[settingsHash.ReplaceAllString(line, "$1")]--
 			}
 			for _, line := range slices.Sorted(maps.Keys(surplus)) {
 				if surplus[line] > 0 {
@@ -220,7 +232,8 @@ func documentedValues(t *testing.T) string {
 	return string(m[1])
 }
 
-// chartPod returns the pod of a release. It can mount the secrets of the default overlay, and ringfleet-turn.
+// chartPod returns the pod of a release. It can mount the secrets of the default overlay, ringfleet-turn and
+// ringfleet-store.
 func chartPod(t *testing.T, objects []runtime.Object) pod {
 	t.Helper()
 	for _, secret := range all[*corev1.Secret](t, production) {
@@ -231,6 +244,9 @@ func chartPod(t *testing.T, objects []runtime.Object) pod {
 	rendered[t.Name()] = append(objects, &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{Name: "ringfleet-turn"},
 		Data:       map[string][]byte{"secret": []byte("6f1f0e9a5c8b7d2e4a3c1b0f9e8d7c6b")},
+	}, &corev1.Secret{
+		ObjectMeta: metav1.ObjectMeta{Name: "ringfleet-store"},
+		Data:       map[string][]byte{"url": []byte("postgres://ringfleet@127.0.0.1:1/ringfleet")},
 	})
 	spec := one[*appsv1.StatefulSet](t, t.Name()).Spec.Template.Spec
 	return pod{t.Name(), spec, spec.Containers[0], environment(t, t.Name(), spec.Containers[0])}

@@ -42,7 +42,7 @@ func TestChartTuning(t *testing.T) {
 		{hpa + "extraMetrics: [{type: Pods, pods: {metric: {name: calls}}}]}}", "metrics.2.pods.metric.name: calls", ""},
 		// Values are missing after "helm upgrade --reuse-values" from a chart that lacked them.
 		{"minReadySeconds: null", "minReadySeconds: 10", ""},
-		{"settings: {shutdown-timeout: null}", "terminationGracePeriodSeconds: 45", "RINGFLEET_SHUTDOWN_TIMEOUT"},
+		{"components: {spool: null}", "", "volumeClaimTemplates"},
 		{"podDisruptionBudget: null", "spec.maxUnavailable: 1", ""},
 		{hpa + "averageConnections: null, behavior: null}}", "selectPolicy: Disabled", ""},
 	} {
@@ -77,7 +77,7 @@ func TestChartZone(t *testing.T) {
 func TestLargeExamplesMatch(t *testing.T) {
 	tuned := regexp.MustCompile(`(Autoscaler|Budget|Monitor)/ringfleet\.spec|updateStrategy|topologySpread`)
 	ignored := func(line string) bool { return !tuned.MatchString(line) || onlyInChart.MatchString(line) }
-	release := renderChart(t, "ringfleet", "", "--values="+filepath.Join(chart, "values-large.yaml"))
+	release := renderChart(t, "ringfleet", readFile(t, filepath.Join(chart, "values-large.yaml")))
 	got := slices.DeleteFunc(fields(t, release), ignored)
 	want := slices.DeleteFunc(fields(t, render(t, large)), ignored)
 	if !slices.Equal(got, want) {

@@ -68,15 +68,16 @@ func TestChartUpgrades(t *testing.T) {
 
 	all := slices.Concat(upgrades, documentedUpgrades(t))
 	for _, name := range componentNames(t) {
-		if name != "monitoring" { // its objects need the definitions of the Prometheus operator
+		// The objects of monitoring need the definitions of the Prometheus operator. A running StatefulSet takes no disk.
+		if name != "monitoring" && name != "spool" {
 			all = append(all, strings.Join(enable(name), " "))
 		}
 	}
 	for i, values := range all {
 		t.Run(values, func(t *testing.T) {
-			release := func(verb, chart, values string) {
+			release := func(verb, chart, values string, flags ...string) {
 				t.Helper()
-				cmd := exec.Command("helm", verb, fmt.Sprint("release", i), chart, baseSecrets, "--values=-")
+				cmd := exec.Command("helm", append([]string{verb, fmt.Sprint("release", i), chart, "--values=-"}, flags...)...)
 				if strings.HasPrefix(values, "--set") {
 					cmd.Args = append(cmd.Args, strings.Fields(values)...)
 				} else {
@@ -84,9 +85,9 @@ func TestChartUpgrades(t *testing.T) {
 				}
 				mustRun(t, cmd)
 			}
-			release("install", old, "")
+			release("install", old, "", keySecrets)
 			for _, next := range []string{values, "", values} {
-				release("upgrade", chart, next)
+				release("upgrade", chart, next, chooseStore(next, []string{baseSecrets})...)
 			}
 		})
 	}
@@ -158,7 +159,7 @@ func startAPIServer(t *testing.T) {
 		t.Cleanup(func() { _ = cmd.Wait() }) // the end of the test has killed it
 	}
 	for deadline := time.Now().Add(5 * time.Minute); ; time.Sleep(time.Second) {
-		out, err := exec.Command("helm", "install", "first", chart, baseSecrets).CombinedOutput()
+		out, err := exec.Command("helm", "install", "first", chart, baseSecrets, noStore).CombinedOutput()
 		if err == nil {
 			return
 		}

@@ -38,7 +38,6 @@ settings:
   expire: 0
   origins: [https://a.example, "https://*.b.example"]
   token-issuer: 'a: "b" \ {{ .c }}'
-  token-audience: null
   token-secret-file: /etc/ringfleet/turn/secret
   client-advertise: $(POD_IP):443
   join: [127.0.0.2:7946, 127.0.0.3:7946]
@@ -46,7 +45,7 @@ extraSecrets: {turn: ringfleet-turn}
 `, "--set=settings.events-queue=3000000,settings.send-rate=2.5,settings.pages=false,secrets.tokens="))
 	for name, want := range map[string]string{
 		"MAX_OUTCOMES": "25000000", "PRESENCE_RATE": "0", "TRACE_RATIO": "0.00005", "BALANCE": "false", "EXPIRE": "0",
-		"ORIGINS": "https://a.example,https://*.b.example", "TOKEN_ISSUER": `a: "b" \ {{ .c }}`, "TOKEN_AUDIENCE": "",
+		"ORIGINS": "https://a.example,https://*.b.example", "TOKEN_ISSUER": `a: "b" \ {{ .c }}`,
 		"CLIENT_ADVERTISE": podIP + ":443", "JOIN": "127.0.0.2:7946,127.0.0.3:7946",
 		"EVENTS_QUEUE": "3000000", "SEND_RATE": "2.5", "PAGES": "false", "TOKEN_PUBLIC_KEYS_FILE": "",
 	} {
@@ -94,6 +93,18 @@ components:
 	}
 }
 
+func TestChartSpool(t *testing.T) {
+	objects := renderChart(t, "ringfleet", "components: {spool: {size: 3Gi, storageClassName: fast}}",
+		enable("store", "spool")...)
+	got := strings.Join(fields(t, objects), "\n") + "\n"
+	for _, want := range []string{"requests.storage: 3Gi", "storageClassName: fast", "SPOOL_DIR: /var/lib/ringfleet"} {
+		if !strings.Contains(got, want+"\n") {
+			t.Errorf("no object has %s", want)
+		}
+	}
+	chartPod(t, objects).checkSettings(t)
+}
+
 func TestChartRestartsPodsForSettings(t *testing.T) {
 	template := func(values string) string {
 		rendered[t.Name()] = renderChart(t, "ringfleet", values)
@@ -110,8 +121,8 @@ func TestChartRestartsPodsForSettings(t *testing.T) {
 
 // TestChartReleaseNames checks that names are valid, and that no name or selector can refer to another release.
 func TestChartReleaseNames(t *testing.T) {
-	// The label values, the default image and audience, and the alerts' group are the same in all releases.
-	constant := regexp.MustCompile(`(io/name|part-of|image|AUDIENCE|secretName|secretKeyRef.name|groups.*): `)
+	// The label values, the default image, and the alerts' group are the same in all releases.
+	constant := regexp.MustCompile(`(io/name|part-of|image|secretName|secretKeyRef.name|groups.*): `)
 	long := strings.Repeat("a", 52)
 	taken := map[string]bool{}
 	for _, release := range []string{"calls", "true", "123", "eu.calls", long[:42], long + "1", long + "2"} {
@@ -159,6 +170,8 @@ func TestChartRejectsMistakes(t *testing.T) {
 		{"settings: {relay-address: ':3478'}", "run ringfleet relay"},
 		{"components: {tls: {enabled: true}}", "components.tls.secret"},
 		{"{settings: {store: a.db}, components: {store: {enabled: true, secret: db}}}", "both name the database"},
+		{"components: {store: {enabled: false}}", "must choose its store"},
+		{"settings: {deployment-id: mine}", "both give the deployment id"},
 		{"extraSecrets: {gossip: other}", "extraSecrets.gossip"},
 		{"extraSecrets: {a/b: other}", "a/b"},
 		{"podLabels: {app.kubernetes.io/name: other}", "podLabels cannot change"},
@@ -173,7 +186,7 @@ func TestChartRejectsMistakes(t *testing.T) {
 			t.Errorf("%s: got %v, want an error with %q", c.values, err, c.want)
 		}
 	}
-	const want = "secrets.gossip, secrets.peers, secrets.admin, secrets.tokens"
+	const want = "secrets.gossip, secrets.peers, secrets.admin, secrets.tokens, secrets.deployment"
 	if _, err := helm(t, "", "template"); err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("without secrets: got %v, want an error with %q", err, want)
 	}

@@ -34,7 +34,7 @@ func installChart(t *testing.T) (service string) {
 	prepare := exec.Command("bash", "-euc", string(commands[1]))
 	prepare.Env = append(os.Environ(), "secrets="+overlayPath(t, "secrets"))
 	mustRun(t, prepare)
-	runHelm(t, "install", baseSecrets)
+	runHelm(t, "install", baseSecrets, noStore)
 	return helmName
 }
 

@@ -106,7 +106,7 @@ func settings(t *testing.T) map[string]string {
 			found[name] = m[1]
 		}
 	}
-	if len(found) < 40 || found["shutdown-timeout"] != "30s" {
+	if len(found) < 40 || found["shutdown-timeout"] != "10m0s" {
 		t.Fatalf("--help was not understood: %v", found)
 	}
 	return found
@@ -215,6 +215,12 @@ func (p pod) mounted(t *testing.T) []string {
 	t.Helper()
 	dir := t.TempDir()
 	for _, m := range p.container.VolumeMounts {
+		if m.Name == "spool" {
+			if err := os.MkdirAll(filepath.Join(dir, m.MountPath), 0o700); err != nil {
+				t.Fatal(err)
+			}
+			continue
+		}
 		i := slices.IndexFunc(p.spec.Volumes, func(v corev1.Volume) bool { return v.Name == m.Name })
 		if i < 0 || p.spec.Volumes[i].Secret == nil {
 			t.Fatalf("%s: no secret is mounted as %s", p.overlay, m.Name)

@@ -47,6 +47,7 @@ configMapGenerator:
     behavior: merge
     literals: # where nobody listens
       - RINGFLEET_TOKEN_JWKS_URL=http://127.0.0.1:1/keys
+      - RINGFLEET_TOKEN_ISSUER=https://issuer.example
       - RINGFLEET_TRACE_ENDPOINT=http://127.0.0.1:1
       - RINGFLEET_WEBHOOK_URL=http://127.0.0.1:1/events
       - RINGFLEET_WEBHOOK_SECRET_FILE=/etc/ringfleet/events/webhook-secret
@@ -211,7 +212,7 @@ func TestKinds(t *testing.T) {
 		"ConfigMap", "Namespace", "NetworkPolicy", "NetworkPolicy", "PodDisruptionBudget", "Service", "Service",
 		"ServiceAccount", "StatefulSet",
 	}
-	cluster := slices.Concat(node, []string{"NetworkPolicy", "Secret", "Secret", "Secret", "Secret", "Service"})
+	cluster := slices.Concat(node, []string{"NetworkPolicy", "Secret", "Secret", "Secret", "Secret", "Secret", "Service"})
 	for overlay, want := range map[string][]string{
 		production:  cluster,
 		development: node,

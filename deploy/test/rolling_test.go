@@ -186,6 +186,7 @@ func (k *kubelet) start(i int) {
 		p.env[name] = strings.ReplaceAll(value, podIP+":", r.ip+":")
 	}
 	p.env["RINGFLEET_JOIN"] = "file:" + k.service.names
+	p.env["RINGFLEET_JOIN_TIMEOUT"] = "60s" // the default for the DNS name that the file stands for
 	p.env["POD_IP"] = r.ip
 	cmd := exec.Command(k.program)
 	cmd.Env = p.mounted(k.T)
@@ -275,6 +276,6 @@ func (k *kubelet) load(takeover time.Duration) *fleet.Load {
 	}
 	return fleet.StartLoad(k, command(k.T, "loadtest"), "--target", "ws://"+k.service.address(), "--users", users,
 		"--rate", rate, "--duration", "1h", "--allow-reconnects", "--takeover", takeover.String(), "--seed", "1",
-		"--jwt-audience", k.pod.env["RINGFLEET_TOKEN_AUDIENCE"],
+		"--jwt-audience", k.pod.setting(k.T, "token-audience"),
 		"--jwt-key-file", filepath.Join(dir, "overlays", production, "secrets", "tokens-key.pem"))
 }

@@ -93,6 +93,7 @@ func TestSecretsOfARunningCluster(t *testing.T) {
 	for file, secret := range map[string]string{
 		"gossip-keys": "gossip.keys", "admin-tokens": "admin.tokens", "node.pem": "peers.tls.crt",
 		"node-key.pem": "peers.tls.key", "ca.pem": "peers.ca.crt", "tokens.pem": "tokens.public-keys.pem",
+		"deployment-id": "deployment.id",
 	} {
 		want[file] = strings.Repeat("of the cluster: "+secret+"\n", 20)
 		b.write(filepath.Join(b.fake, "secret-of-"+secret), base64.StdEncoding.EncodeToString([]byte(want[file])))

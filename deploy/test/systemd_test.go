@@ -35,7 +35,10 @@ func TestSystemd(t *testing.T) {
 		t.Fatal(err)
 	}
 	var env, options []string
-	takes := time.Duration(0)
+	takes, err := time.ParseDuration(settings(t)["shutdown-timeout"])
+	if err != nil {
+		t.Fatal(err)
+	}
 	for line := range strings.Lines(string(file)) {
 		line = strings.TrimSpace(line)
 		if optional.MatchString(line) {
@@ -44,11 +47,7 @@ func TestSystemd(t *testing.T) {
 		if line == "" || strings.HasPrefix(line, "#") {
 			continue
 		}
-		if value, ok := strings.CutPrefix(line, "RINGFLEET_SHUTDOWN_TIMEOUT="); ok {
-			if takes, err = time.ParseDuration(value); err != nil {
-				t.Fatal(err)
-			}
-		}
+		line = strings.Replace(line, "=/var/lib/ringfleet", "="+t.TempDir(), 1)
 		env = append(env, strings.Replace(line, "=/etc/ringfleet/", "="+secrets+"/", 1))
 	}
 	if len(options) == 0 {

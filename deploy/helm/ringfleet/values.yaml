@@ -20,22 +20,21 @@ secrets:
   peers: "" # with tls.crt, tls.key and ca.crt
   admin: "" # with tokens
   tokens: "" # with public-keys.pem; optional if token-jwks-url or token-secret-file is set
+  deployment: "" # with id, which differs between installations; optional if deployment-id is set
 
 # More secrets to mount. For example, "turn: ringfleet-turn" mounts that secret as the folder /etc/ringfleet/turn.
 extraSecrets: {}
 
 # Any setting of docs/operators/reference.md. A change starts a rollout. The pods' ports follow the
 # addresses, and their grace period follows shutdown-timeout. The settings *-advertise may contain $(POD_IP).
+# Either enable components.store, or write store: "off" here.
 settings:
   client-address: ":8080"
   admin-address: ":9090"
   admin-open-metrics: true
   gossip-address: 0.0.0.0:7946
   peer-address: ":7947"
-  join-timeout: 60s
-  shutdown-timeout: 10m # a node with many devices waits for their calls to end
   auth: jwt
-  token-audience: ringfleet
   max-connections: 50000 # the memory below is sized for this number
   log-format: json
 
@@ -107,7 +106,7 @@ components:
     averageConnections: 0
     extraMetrics: [] # further "metrics" of a HorizontalPodAutoscaler
     behavior: {} # overrides single fields, for example {scaleUp: {stabilizationWindowSeconds: 0}}
-  jwks: # also set token-jwks-url
+  jwks: # also set token-jwks-url and token-issuer
     enabled: false
     egress:
       - ports: [{protocol: TCP, port: 443}]
@@ -135,6 +134,10 @@ components:
           - ipBlock:
               cidr: 2000::/3
         ports: [{protocol: TCP, port: 443}]
+  spool: # a disk for each pod, on which records wait while the store fails; see "A disk for the spool" in the manual
+    enabled: false
+    size: 10Gi
+    storageClassName: "" # the default class
   store: # an existing PostgreSQL database
     enabled: false
     secret: "" # with url

@@ -1,5 +1,6 @@
-# A cluster of nodes. Do not apply it directly, because it needs an overlay that supplies the namespace and the secrets
-# ringfleet-gossip, ringfleet-peers, ringfleet-admin and ringfleet-tokens. See overlays/default.
+# A cluster of nodes. Do not apply it directly, because it needs an overlay that supplies the namespace, the store,
+# and the secrets ringfleet-gossip, ringfleet-peers, ringfleet-admin, ringfleet-tokens and ringfleet-deployment. See
+# overlays/default.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

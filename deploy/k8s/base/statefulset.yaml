@@ -26,7 +26,7 @@ spec:
       automountServiceAccountToken: false
       # Kubernetes would add RINGFLEET_SERVICE_HOST and the like for the services, which look like settings.
       enableServiceLinks: false
-      # The sum of the wait in preStop, RINGFLEET_SHUTDOWN_TIMEOUT, and a margin.
+      # The sum of the wait in preStop, the node's shutdown-timeout, and a margin.
       terminationGracePeriodSeconds: 615
       securityContext:
         runAsNonRoot: true
@@ -84,13 +84,13 @@ spec:
             - {name: RINGFLEET_CLIENT_ADVERTISE, value: "$(POD_IP):8080"}
             - {name: RINGFLEET_JOIN, value: "ringfleet-nodes:7946"}
             - {name: RINGFLEET_GOSSIP_KEYS_FILE, value: /etc/ringfleet/gossip/keys}
-            # These five use synonyms (docs/upgrading.md), because overlays patch them by name and older images know
-            # only these names.
-            - {name: RINGFLEET_PEER_CERT_FILE, value: /etc/ringfleet/peers/tls.crt}
-            - {name: RINGFLEET_PEER_KEY_FILE, value: /etc/ringfleet/peers/tls.key}
-            - {name: RINGFLEET_PEER_CA_FILE, value: /etc/ringfleet/peers/ca.crt}
-            - {name: RINGFLEET_ADMIN_TOKEN_FILE, value: /etc/ringfleet/admin/tokens}
-            - {name: RINGFLEET_TOKEN_PUBLIC_KEYS, value: /etc/ringfleet/tokens/public-keys.pem}
+            - {name: RINGFLEET_PEER_TLS_CERT_FILE, value: /etc/ringfleet/peers/tls.crt}
+            - {name: RINGFLEET_PEER_TLS_KEY_FILE, value: /etc/ringfleet/peers/tls.key}
+            - {name: RINGFLEET_PEER_TLS_CA_FILE, value: /etc/ringfleet/peers/ca.crt}
+            - {name: RINGFLEET_ADMIN_TOKENS_FILE, value: /etc/ringfleet/admin/tokens}
+            - {name: RINGFLEET_TOKEN_PUBLIC_KEYS_FILE, value: /etc/ringfleet/tokens/public-keys.pem}
+            # The store rejects nodes with another id. The id is in a secret, so that a copy of an overlay does not copy it.
+            - {name: RINGFLEET_DEPLOYMENT_ID_FILE, value: /etc/ringfleet/deployment/id}
             # The heap may grow to the pod's memory request. The memory between the request and the limit is for the
             # kernel's socket buffers and for garbage that is not collected yet.
             - name: GOMEMLIMIT
@@ -141,6 +141,7 @@ spec:
             - {name: peers, mountPath: /etc/ringfleet/peers, readOnly: true}
             - {name: admin, mountPath: /etc/ringfleet/admin, readOnly: true}
             - {name: tokens, mountPath: /etc/ringfleet/tokens, readOnly: true}
+            - {name: deployment, mountPath: /etc/ringfleet/deployment, readOnly: true}
       volumes:
         - name: gossip
           secret: {secretName: ringfleet-gossip, defaultMode: 0440}
@@ -150,3 +151,5 @@ spec:
           secret: {secretName: ringfleet-admin, defaultMode: 0440}
         - name: tokens
           secret: {secretName: ringfleet-tokens, defaultMode: 0440}
+        - name: deployment
+          secret: {secretName: ringfleet-deployment, defaultMode: 0440}

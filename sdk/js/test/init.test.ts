@@ -111,7 +111,7 @@ function bundle(module: string, before: string, after: string) {
 
 /** Runs the lines for a back end, and returns the value of an expression after them. */
 async function backend(id: string, expression: string) {
-  const before = `process.chdir("${folder}/backend"); const user = { id: "${id}", name: "Dr. ${id}" };`;
+  const before = `process.chdir("${folder}/backend"); const user = { id: "${id}" };`;
   writeFileSync(`/run/${id}.mjs`, bundle("ringfleet/server", before, `process.stdout.write(${expression});`));
   return run(undefined, `node /run/${id}.mjs`);
 }
@@ -141,7 +141,7 @@ async function openApp(user: string) {
 async function startCall(video: boolean) {
   const [alice, bob] = pages as [Page, Page];
   await alice.evaluate(`void ready.dial("bob", { video: ${video} })`);
-  await bob.getByText("Dr. alice").first().waitFor();
+  await bob.getByText("alice").first().waitFor();
   await bob.getByRole("button", { name: "Accept", exact: true }).click();
   const watch = `{
     const call = ready.client.calls.at(-1);

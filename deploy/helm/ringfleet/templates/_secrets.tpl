@@ -3,10 +3,11 @@
   {{- $missing := list -}}
   {{- $all := dict -}}
   {{- $hasOtherKeys := or (get .Values.settings "token-jwks-url") (get .Values.settings "token-secret-file") -}}
-  {{- range $folder := list "gossip" "peers" "admin" "tokens" -}}
+  {{- $isOptional := dict "tokens" $hasOtherKeys "deployment" (include "ringfleet.hasOwnID" .) -}}
+  {{- range $folder := list "gossip" "peers" "admin" "tokens" "deployment" -}}
     {{- if get $.Values.secrets $folder -}}
       {{- $_ := set $all $folder (dict "secretName" (get $.Values.secrets $folder)) -}}
-    {{- else if not (and (eq $folder "tokens") $hasOtherKeys) -}}
+    {{- else if not (get $isOptional $folder) -}}
       {{- $missing = append $missing (print "secrets." $folder) -}}
     {{- end -}}
   {{- end -}}

@@ -13,6 +13,12 @@
     {{- $_ := set $all "client-tls-cert-file" "/etc/ringfleet/clients/tls.crt" -}}
     {{- $_ := set $all "client-tls-key-file" "/etc/ringfleet/clients/tls.key" -}}
   {{- end -}}
+  {{- if dig "spool" "enabled" false .Values.components -}}
+    {{- $_ := set $all "spool-dir" "/var/lib/ringfleet" -}}
+  {{- end -}}
+  {{- if not (or .Values.components.store.enabled (include "ringfleet.isSet" (list . "store"))) -}}
+    {{- fail "a cluster must choose its store: enable components.store, or set settings.store to \"off\" if a restart of all pods may lose events and logouts" -}}
+  {{- end -}}
   {{- if and .Values.components.store.enabled .Values.settings.store -}}
     {{- fail "settings.store and components.store both name the database: remove one" -}}
   {{- end -}}
@@ -32,6 +38,22 @@
     {{- $_ := set $all $name $value -}}
   {{- end -}}
   {{- toJson $all -}}
+{{- end -}}
+
+{{/* "true" if settings or extraEnv has a setting, and otherwise empty, from (list $ SETTING). */}}
+{{- define "ringfleet.isSet" -}}
+  {{- $values := (first .).Values -}}
+  {{- $variable := include "ringfleet.variable" (last .) -}}
+  {{- $found := get $values.settings (last .) -}}
+  {{- range $values.extraEnv -}}
+    {{- $found = or $found (eq .name $variable) -}}
+  {{- end -}}
+  {{- if $found }}true{{ end -}}
+{{- end -}}
+
+{{/* "true" if the user gives the deployment id as a setting, in place of secrets.deployment. */}}
+{{- define "ringfleet.hasOwnID" -}}
+  {{- or (include "ringfleet.isSet" (list . "deployment-id")) (include "ringfleet.isSet" (list . "deployment-id-file")) -}}
 {{- end -}}
 
 {{/* The environment variable of a setting. */}}
@@ -72,6 +94,12 @@ They are not in the ConfigMap, because Kubernetes does not expand $(POD_IP) ther
   {{- if .Values.secrets.tokens -}}
     {{- $_ := set $all "token-public-keys-file" (dict "value" "/etc/ringfleet/tokens/public-keys.pem") -}}
   {{- end -}}
+  {{- if .Values.secrets.deployment -}}
+    {{- if include "ringfleet.hasOwnID" . -}}
+      {{- fail "secrets.deployment and a setting both give the deployment id: remove one" -}}
+    {{- end -}}
+    {{- $_ := set $all "deployment-id-file" (dict "value" "/etc/ringfleet/deployment/id") -}}
+  {{- end -}}
   {{- if .Values.components.store.enabled -}}
     {{- $url := dict "name" .Values.components.store.secret "key" "url" -}}
     {{- $_ := set $all "store" (dict "valueFrom" (dict "secretKeyRef" $url)) -}}
@@ -86,6 +114,6 @@ They are not in the ConfigMap, because Kubernetes does not expand $(POD_IP) ther
 
 {{/* The setting shutdown-timeout in seconds. Templates can parse a duration only by adding it to a date. */}}
 {{- define "ringfleet.shutdownSeconds" -}}
-  {{- $timeout := get .Values.settings "shutdown-timeout" | default "30s" -}}
+  {{- $timeout := get .Values.settings "shutdown-timeout" | default "10m" -}}
   {{- toDate "2006Z07" "1970Z" | mustDateModify $timeout | unixEpoch -}}
 {{- end -}}

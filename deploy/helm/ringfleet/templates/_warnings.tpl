@@ -21,8 +21,8 @@ network policy from outside this chart may do the component's job, and because t
     {{- end -}}
   {{- end -}}
 
-  {{- if not (or .Values.components.store.enabled (get $given "store")) -}}
-    {{- range list "history-retention" "push-apps-file" -}}
+  {{- if eq (get $given "store") "off" -}}
+    {{- range list "history-retention" "push-apps-file" "spool-dir" -}}
       {{- if not (has (get $given .) (list "" "0" "0s")) -}}
         {{- $warnings = printf "%s needs a database that all pods share: enable components.store" . | append $warnings -}}
       {{- end -}}

@@ -2,6 +2,7 @@
 {{- $pods := include "ringfleet.podLabels" . -}}
 {{- $ports := include "ringfleet.ports" . | fromJson -}}
 {{- $secrets := include "ringfleet.secrets" . | fromJson -}}
+{{- $spool := .Values.components.spool | default dict -}}
 {{- $labels := fromJson $pods -}}
 {{- range $label, $value := .Values.podLabels -}}
   {{- if hasKey $labels $label -}}
@@ -160,8 +161,22 @@ spec:
             {{- range $folder, $_ := $secrets }}
             - {name: {{ quote $folder }}, mountPath: /etc/ringfleet/{{ $folder }}, readOnly: true}
             {{- end }}
+            {{- if $spool.enabled }}
+            - {name: spool, mountPath: /var/lib/ringfleet}
+            {{- end }}
       volumes:
         {{- range $folder, $source := $secrets }}
         - name: {{ quote $folder }}
           secret: {{ set $source "defaultMode" 0440 | toJson }}
         {{- end }}
+  {{- if $spool.enabled }}
+  volumeClaimTemplates:
+    - metadata: {name: spool}
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with $spool.storageClassName }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests: {storage: {{ $spool.size | default "10Gi" | quote }}}
+  {{- end }}

@@ -6,10 +6,7 @@
 #     --from-literal=url='postgres://ringfleet:PASSWORD@db.example/ringfleet?sslmode=verify-full'
 #
 # For a private certificate authority, add --from-file=ca.crt, and &sslrootcert=/etc/ringfleet/store/ca.crt to the URL.
-# Pods read the secret when they start. History and the id from make-secrets are settings of your overlay:
-#
-#   RINGFLEET_HISTORY_RETENTION=720h
-#   RINGFLEET_DEPLOYMENT_ID=id-0123456789abcdef
+# Pods read the secret when they start.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

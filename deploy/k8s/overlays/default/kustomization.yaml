@@ -10,6 +10,13 @@ resources:
 images:
   - name: ringfleet
     newTag: latest # better: the commit that the image was built from
+# These nodes have no database, so a restart of all pods loses undelivered events, missed calls and logouts. For
+# production add the component store, which overrides this setting.
+configMapGenerator:
+  - name: ringfleet-settings
+    behavior: merge
+    literals:
+      - RINGFLEET_STORE=off
 secretGenerator:
   - name: ringfleet-gossip
     files:
@@ -28,3 +35,6 @@ secretGenerator:
   - name: ringfleet-tokens # public keys; the signing keys stay with the token issuer
     files:
       - public-keys.pem=secrets/tokens.pem
+  - name: ringfleet-deployment
+    files:
+      - id=secrets/deployment-id

@@ -21,8 +21,6 @@ configMapGenerator:
       - RINGFLEET_ADMIN_ADDRESS=:9090
       - RINGFLEET_INSECURE_ADMIN=true
       - RINGFLEET_GOSSIP_ADDRESS=off
-      - RINGFLEET_SHUTDOWN_TIMEOUT=30s
-      - RINGFLEET_LOG_LEVEL=debug
 patches:
   - path: node.yaml
     target:

@@ -1,5 +1,5 @@
-# An example for dozens of nodes in three zones. It needs the metrics server, the Prometheus operator and a metrics
-# adapter. Read "Autoscaling" in docs/operators/deployment.md before you apply it to a running cluster.
+# An example for dozens of nodes in three zones. It needs PostgreSQL, the metrics server, the Prometheus operator and a
+# metrics adapter. Read "Autoscaling" in docs/operators/deployment.md before you apply it to a running cluster.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: ringfleet
@@ -8,6 +8,7 @@ resources:
 components:
   - ../../components/hpa
   - ../../components/monitoring
+  - ../../components/store
 patches:
   # A pod waits for a machine in the right zone. A lost zone does not block new pods, because its machines are tainted.
   - target: {kind: StatefulSet, name: ringfleet}

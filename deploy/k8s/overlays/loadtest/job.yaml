@@ -17,7 +17,7 @@ spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
       restartPolicy: Never
-      terminationGracePeriodSeconds: 120 # three nodes stop one after the other
+      terminationGracePeriodSeconds: 1815 # three nodes stop one after the other, without calls within seconds
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
