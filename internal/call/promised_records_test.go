@@ -9,7 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/call"
 )
 
-// TestPromisedRecords ends calls that new homes know only from the tickets of commit 049df3c5. The records are those
+// TestPromisedRecords ends calls that new homes know only from the tickets of commit 6d1b74f0. The records are those
 // that the code of that commit gives.
 func TestPromisedRecords(t *testing.T) {
 	for file, want := range map[string][]string{
@@ -18,7 +18,7 @@ func TestPromisedRecords(t *testing.T) {
 		"open.json":     {"bob 2m10s false 0s", "alice 2m20s false 0s", "carol 2m20s false 0s", "call 2m20s false 0s"},
 		"pair.json":     {"call 2m10s false 0s"},
 	} {
-		c, devices := resumePromised(t, "testdata/tickets/049df3c5/"+file, "key")
+		c, devices := resumePromised(t, "testdata/tickets/6d1b74f0/"+file, "key")
 		var got []string
 		for _, n := range c.nodes {
 			n.MemberEvent = func(e *call.MemberEvent) {

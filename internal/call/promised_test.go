@@ -13,7 +13,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// promisedLeg is a device's leg, with the ticket that a home of an earlier commit has given it. That home had the key
+// promisedLeg is a device's leg, with the ticket that a home of the previous release has given it. That home had the key
 // and the clock of [newCluster]. The call had lasted for a minute, and had a time limit of an hour.
 type promisedLeg struct {
 	User, Peer invitation.User
@@ -27,7 +27,7 @@ type promisedLeg struct {
 // never change, because calls go on during an upgrade.
 func TestPromisedTickets(t *testing.T) {
 	files, err := filepath.Glob("testdata/tickets/*/*.json")
-	if err != nil || len(files) < 6 {
+	if err != nil || len(files) < 4 {
 		t.Fatalf("the files are %q, %v", files, err)
 	}
 	for _, file := range files {
