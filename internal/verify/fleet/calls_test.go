@@ -197,7 +197,7 @@ func (b *testCluster) call(
 func phone(ctx context.Context, at *fleet.Node, user invitation.User) (*client.Client, error) {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
-	c, err := client.Dial(ctx, &client.WebSocket{URLs: []string{at.ClientURL()}}, client.Options{User: user})
+	c, err := client.Dial(ctx, carrierOf(user, at), client.Options{User: user})
 	if err != nil {
 		return nil, fmt.Errorf("log %s in at %s: %w", user, at.Name(), err)
 	}

@@ -63,10 +63,8 @@ func (m *meeting) dial(ctx context.Context, network, address string) (net.Conn, 
 
 func (m *meeting) login(user invitation.User) {
 	m.Helper()
-	carrier := &client.WebSocket{NetDial: m.dial}
-	for _, n := range m.nodes {
-		carrier.URLs = append(carrier.URLs, n.ClientURL())
-	}
+	carrier := carrierOf(user, m.nodes...)
+	carrier.NetDial = m.dial
 	rings := make(chan *client.Call, 1)
 	m.rings[user] = rings
 	m.phones[user] = testnode.Dial(m.T, carrier, client.Options{

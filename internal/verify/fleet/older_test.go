@@ -65,7 +65,8 @@ func removeOlderPrograms() {
 func TestOlderGoClients(t *testing.T) {
 	requireSize(t)
 	before := builtOlder(t)
-	target := startCluster(t, fleet.Config{}, "node").Nodes()[0].ClientURL()
+	args := []string{"--pair-rate", "0"} // the generator calls the same users again and again
+	target := startCluster(t, fleet.Config{Args: args}, "node").Nodes()[0].ClientURL()
 	runs(t, before.Path("loadtest"), "--target", target, "--users", "100", "--calls", "2000")
 	runs(t, before.Path("loadtest"), "--target", target, "--users", "100", "--calls", "100", "--mix", "talk=1")
 	runs(t, before.Path("ringctl"), "demo", "--target", target)

@@ -133,10 +133,7 @@ func (s *pushSite) awaitRecord(call *client.Call, reason string) (found *apipb.P
 // login connects a user's phone to any running node, and returns it with its incoming calls.
 func (s *pushSite) login(user invitation.User) (*client.Client, <-chan *client.Call) {
 	s.Helper()
-	carrier, calls := new(client.WebSocket), make(chan *client.Call, 1)
-	for _, n := range s.Live() {
-		carrier.URLs = append(carrier.URLs, n.ClientURL())
-	}
+	carrier, calls := carrierOf(user, s.Live()...), make(chan *client.Call, 1)
 	return testnode.Dial(s.T, carrier, client.Options{
 		User: user, Device: "phone", OnCall: func(c *client.Call) { calls <- c },
 	}), calls

@@ -21,39 +21,51 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/verify/fleet"
-	"github.com/ringfleet/ringfleet/internal/verify/pushmock"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/apipb/apipbconnect"
 )
 
-// TestUpgradeAndBack replaces the nodes of the promised commit with nodes of this one, and then goes back, one node
-// at a time and under load. In each mix of versions it makes calls, and sets users busy and free. After each step every
-// node must know all of that. The webhook is down until the end, and must then get the outcome of every call.
+// TestUpgradeAndBack takes the operator's steps on a cluster of the previous release. It then replaces the nodes with
+// nodes of this commit, and goes back, one node at a time and under load. In each mix of versions it makes calls, and
+// sets users busy and free. After each step every node must know all of that. The webhook is down until the end, and
+// must then get the outcome of every call.
 //
 // The nodes share a store, and the load has calls in progress. A call of two and two group calls last throughout, and
 // the members of the groups change in each mix.
 func TestUpgradeAndBack(t *testing.T) {
-	full := requireSize(t)
+	for name, i := range installations {
+		t.Run(name, func(t *testing.T) { testUpgradeAndBack(t, i, requireSize(t)) })
+	}
+}
+
+func testUpgradeAndBack(t *testing.T, from installation, full bool) {
 	older, newer := builtOlder(t).Path("node"), built(t).Path("node")
 	const mix = "accept=30,refuse=10,cancel=10,cancel-before=5,race=10,late=2,long-accept=15,long-refuse=5," +
 		"long-cancel=5,talk=5,long-talk=5"
-	store, keys := storeArgs(pushmock.Start(t), testdb.StartPostgres(t).URL()), ticketArgs(t)
 	u := &upgrade{
 		outcomes: map[invitation.User]invitation.Outcome{}, busy: map[invitation.User]bool{},
 		webhook: &lateWebhook{outcomes: map[string]events.Message{}},
 	}
-	u.testCluster = startCluster(t, fleet.Config{Args: slices.Concat(webhookArgs(t, u.webhook), store, keys, []string{
-		"--api-address", "127.0.0.1:0", "--api-rate", "10000", "--send-rate", "1000", "--send-burst", "1000",
-		"--linger", "10m", "--webhook-events", "ended,call_ended", "--events-content",
-	})})
+	u.testCluster = startCluster(t, fleet.Config{Args: slices.Concat(
+		from.settings(t), gossipArgs(t), webhookArgs(t, u.webhook), []string{
+			"--store", testdb.StartPostgres(t).URL(), "--api-address", "127.0.0.1:0",
+			// The checks ask faster than users do, and about calls of the whole run.
+			"--api-rate", "10000", "--send-rate", "1000", "--send-burst", "1000", "--pair-rate", "0", "--linger", "10m",
+			"--webhook-events", "ended,call_ended", "--events-content",
+		},
+	)})
 	u.addAll(older, numbered("node-", 3))
+	u.addState()
 	u.startLongCall()
 	u.startGroups()
+	u.prepare(from)
+	_, key := signingKeyPEM(t)
 	// The long calls ring through a restart. No call has a short timer, which a busy machine would make late.
-	l := startLoad(t, u.Nodes(), "--users", pick(full, "600", "100"), "--rate", pick(full, "200", "30"),
-		"--duration", fleet.LongestLoad.String(), "--allow-reconnects", "--takeover", "5s", "--mix", mix)
+	l := startLoad(t, u.Nodes(), "--users", pick(full, "600", "100"), "--rate", pick(full, "200", "15"),
+		"--duration", fleet.LongestLoad.String(), "--allow-reconnects", "--takeover", "5s", "--mix", mix,
+		"--jwt-key-file", fileWith(t, key), "--jwt-audience", "ringfleet")
 	l.AwaitCalls()
 	for _, to := range []struct{ name, binary string }{{"new", newer}, {"old", older}} {
 		for _, n := range u.Nodes() {
@@ -67,6 +79,7 @@ func TestUpgradeAndBack(t *testing.T) {
 			u.endAnotherSession()
 			u.checkLongCall(step)
 			u.checkGroups(step)
+			u.checkStore(step)
 		}
 	}
 	u.webhook.start()
@@ -107,12 +120,25 @@ func (u *upgrade) startLongCall() {
 // fail, but it must not take that for the end of all sessions.
 func (u *upgrade) endAnotherSession() {
 	for _, n := range u.Nodes() {
-		api := apipbconnect.NewUserServiceClient(http.DefaultClient, apiAddress(u.T, n))
+		api := apipbconnect.NewUserServiceClient(backEnd{}, apiAddress(u.T, n))
 		for _, user := range []string{"talker", "listener"} {
 			request := &apipb.EndSessionRequest{Session: &apipb.UserSession{User: user, Id: "another"}}
 			_, err := api.EndSession(within(u.T, limit), connect.NewRequest(request))
 			u.Logf("EndSession of another session of %s at %s: %v", user, n.Name(), err)
 		}
+	}
+}
+
+// checkStore waits until every node uses the store. A node that the store refuses is ready all the same.
+func (u *upgrade) checkStore(step string) {
+	u.Helper()
+	for _, n := range u.Nodes() {
+		check(u.T, fleet.Until(within(u.T, limit), func(ctx context.Context) error {
+			if metrics, err := n.Metrics(ctx); err != nil || metrics["ringfleet_store_up"] != 1 {
+				return errors.Join(err, fmt.Errorf("%s: %s has no store:\n%s", step, n.Name(), n.Log().Tail(10)))
+			}
+			return nil
+		}))
 	}
 }
 
@@ -157,7 +183,7 @@ func (u *upgrade) setBusy(n *fleet.Node, user invitation.User, busy bool) {
 	if busy {
 		request.RemainingMs, request.Response = uint32(time.Hour.Milliseconds()), "away: "+string(user)
 	}
-	api := apipbconnect.NewBusyServiceClient(http.DefaultClient, apiAddress(u.T, n))
+	api := apipbconnect.NewBusyServiceClient(backEnd{}, apiAddress(u.T, n))
 	// After a change of members the API may be unavailable for some seconds.
 	if err := fleet.Until(within(u.T, limit), func(ctx context.Context) error {
 		_, err := api.SetUserBusy(ctx, connect.NewRequest(request))
@@ -184,7 +210,7 @@ func (u *upgrade) checkState(when string) {
 }
 
 func (u *upgrade) checkOutcomes(n *fleet.Node) error {
-	api := apipbconnect.NewUserServiceClient(http.DefaultClient, apiAddress(u.T, n))
+	api := apipbconnect.NewUserServiceClient(backEnd{}, apiAddress(u.T, n))
 	ctx := within(u.T, limit)
 	var errs []error
 	for _, caller := range slices.Sorted(maps.Keys(u.outcomes)) {

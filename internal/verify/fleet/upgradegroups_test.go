@@ -3,9 +3,6 @@ package fleet_test
 import (
 	"context"
 	"errors"
-	"path/filepath"
-	"strings"
-	"testing"
 
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/verify/fleet"
@@ -13,14 +10,6 @@ import (
 )
 
 // This file has the group calls of [TestUpgradeAndBack].
-
-// ticketArgs returns the flags of nodes that accept each other's tickets.
-func ticketArgs(t *testing.T) []string {
-	t.Helper()
-	file := filepath.Join(t.TempDir(), "ticket-keys")
-	write(t, file, strings.Repeat("T", 32))
-	return []string{"--ticket-keys-file", file}
-}
 
 // startGroups begins the two calls that last throughout: a call of two that becomes a group, and an open call.
 func (u *upgrade) startGroups() {

@@ -1,0 +1,30 @@
+package fleet_test
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// TestOlderSDKs runs the conformance suite of the previous release, with that release's SDKs, against nodes of this
+// commit. The upgrade steps change only the nodes' settings, the tokens, and what a scenario expects of a node.
+func TestOlderSDKs(t *testing.T) {
+	sdks := pick(requireSize(t), "go,typescript,swift,kotlin,dart", "go,typescript")
+	source := upgradedSource(t)
+	makeScriptsExecutable(t, source)
+	const scenarios = "^([^c]|c[^o])" // everything but "conversation/", which uses no node
+	runsIn(t, source, "go", "run", "./sdk/conformance", "--sdk", sdks, "--only", scenarios, "--node", built(t).Path("node"))
+}
+
+// makeScriptsExecutable restores the mode that [fleet.Source] does not keep.
+func makeScriptsExecutable(t *testing.T, dir string) {
+	t.Helper()
+	check(t, filepath.WalkDir(dir, func(file string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() || filepath.Ext(file) != "" || !strings.HasPrefix(read(t, file), "#!") {
+			return err
+		}
+		return os.Chmod(file, 0o700) //nolint:gosec // it is a program
+	}))
+}
