@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 )
 
 // TestOlderSDKs runs the conformance suite of the previous release, with that release's SDKs, against nodes of this
@@ -14,6 +15,11 @@ func TestOlderSDKs(t *testing.T) {
 	sdks := pick(requireSize(t), "go,typescript,swift,kotlin,dart", "go,typescript")
 	source := upgradedSource(t)
 	makeScriptsExecutable(t, source)
+	// The adapter for TypeScript takes this checkout's tools. With a newer lock file it would install its own.
+	check(t,
+		os.Symlink(filepath.Join(checkout(t), "sdk/js/node_modules"), filepath.Join(source, "sdk/js/node_modules")),
+		os.Chtimes(filepath.Join(source, "sdk/js/package-lock.json"), time.Time{}, time.Unix(1, 0)),
+	)
 	const scenarios = "^([^c]|c[^o])" // everything but "conversation/", which uses no node
 	runsIn(t, source, "go", "run", "./sdk/conformance", "--sdk", sdks, "--only", scenarios, "--node", built(t).Path("node"))
 }

@@ -26,15 +26,16 @@ import (
 func TestOlderStore(t *testing.T) {
 	requireSize(t)
 	t.Run("SQLite", func(t *testing.T) { testOlderStore(t, filepath.Join(t.TempDir(), "store.db"), 1) })
-	t.Run("PostgreSQL", func(t *testing.T) { testOlderStore(t, testdb.StartPostgres(t).URL(), 2) })
+	t.Run("PostgreSQL", func(t *testing.T) {
+		testOlderStore(t, testdb.StartPostgres(t).URL(), 2, "--deployment-id", "production")
+	})
 }
 
-func testOlderStore(t *testing.T, location string, nodes int) {
+func testOlderStore(t *testing.T, location string, nodes int, args ...string) {
+	args = append(args, "--api-address", "127.0.0.1:0", "--presence-rate", "1000", "--login-rate-per-user", "0")
 	older, newer := builtOlder(t).Path("node"), built(t).Path("node")
 	s := &sharedStore{mock: pushmock.Start(t)}
-	s.testCluster = startCluster(t, fleet.Config{Args: append(storeArgs(s.mock, location),
-		"--api-address", "127.0.0.1:0", "--presence-rate", "1000", "--login-rate-per-user", "0",
-	)})
+	s.testCluster = startCluster(t, fleet.Config{Args: append(args, storeArgs(s.mock, location)...)})
 	s.addAll(older, numbered("node-", nodes))
 	s.use("before")
 	for _, step := range []struct{ name, binary string }{{"upgraded", newer}, {"back", older}} {

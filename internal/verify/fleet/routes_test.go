@@ -41,13 +41,14 @@ type httpAnswer struct {
 
 // TestOlderRoutes sends the same requests to a node of the promised commit and to a node of this one, after the same
 // calls. Each answer of the new node must have the same status and content type as the old node's answer, and all of
-// its JSON fields and metrics.
+// its JSON fields and metrics, unless the changelog says otherwise.
 func TestOlderRoutes(t *testing.T) {
 	requireSize(t)
 	before, now := answersOf(t, builtOlder(t).Path("node")), answersOf(t, built(t).Path("node"))
 	if n := len(before["admin GET /metrics"].names); n < 100 {
 		t.Errorf("the older node has %d metrics and labels, want 100 or more", n)
 	}
+	steps := upgradeSteps(t)
 	for _, route := range slices.Sorted(maps.Keys(before)) {
 		was, is := before[route], now[route]
 		if was.status == http.StatusNotFound && strings.HasPrefix(route, "api POST /ringfleet.") {
@@ -57,7 +58,7 @@ func TestOlderRoutes(t *testing.T) {
 			t.Errorf("%s: the answer is %d %s, and was %d %s", route, is.status, is.kind, was.status, was.kind)
 		}
 		for name := range was.names {
-			if !is.names[name] {
+			if !is.names[name] && !announcesLoss(steps, name) {
 				t.Errorf("%s: the answer has lost %s", route, name)
 			}
 		}

@@ -17,6 +17,15 @@ type upgradeStep struct {
 	// Changelog has the words by which the line is found.
 	Changelog []string
 	Edits     []struct{ File, Old, New string }
+	// Lost has parts of the names that a node's answers no longer have.
+	Lost []string
+}
+
+// announcesLoss reports whether a step says that a node's answers no longer have a name.
+func announcesLoss(steps []upgradeStep, name string) bool {
+	return slices.ContainsFunc(steps, func(step upgradeStep) bool {
+		return slices.ContainsFunc(step.Lost, func(part string) bool { return strings.Contains(name, part) })
+	})
 }
 
 func upgradeSteps(t *testing.T) (steps []upgradeStep) {
