@@ -26,8 +26,8 @@
 // # Rules
 //
 // Config.MayInvite says who may ring whom, and who may meet in a group call. With Config.Decide, an
-// [invitation.Decision] can also limit the time of a call and the number of calls of a brand. Config.Limits has a user's
-// own rates.
+// [invitation.Decision] can also limit the time of a call and the number of calls of a brand. Config.Limits has a
+// user's own rates.
 //
 // # Media and push
 //

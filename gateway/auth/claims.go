@@ -59,8 +59,8 @@ func (j *JWT) identity(claims jwt.MapClaims, now time.Time) (Identity, error) {
 	return who, nil
 }
 
-// sessionOf returns the session in the claims, or "". It skips a claim that cannot be a session, because an issuer may use
-// that name for something else.
+// sessionOf returns the session in the claims, or "". It skips a claim that cannot be a session, because an issuer may
+// use that name for something else.
 func sessionOf(claims jwt.MapClaims) string {
 	for _, name := range []string{"sid", "session_id"} {
 		session, _ := claims[name].(string)

@@ -148,8 +148,8 @@ func (l *leg) ownSeatLostAt(s *Step) Time {
 	return max(at.Add(ownExtraGrace), l.home.holdUntil, l.lastHomeUntil(s))
 }
 
-// forsaken reports whether this leg's device is the last in its call, and has been missing for its whole grace. Its home
-// keeps the seat for ownExtraGrace more, but nobody must ring for such a call.
+// forsaken reports whether this leg's device is the last in its call, and has been missing for its whole grace. Its
+// home keeps the seat for ownExtraGrace more, but nobody must ring for such a call.
 func (l *leg) forsaken(s *Step) bool {
 	lostAt := l.ownSeatLostAt(s)
 	graceIsOver := lostAt != 0 && s.Now.Add(ownExtraGrace) >= lostAt && s.Now >= l.home.holdUntil

@@ -44,8 +44,8 @@ const (
 	// answers UNIMPLEMENTED.
 	EndOneSession = "EndOneSession"
 
-	// HasSessionEnded and GetSessionOfDevice go to the owner of a user. The first takes an apipb.UserSession, and returns a
-	// BoolValue. The second takes a peerpb.DeviceName, and returns a StringValue.
+	// HasSessionEnded and GetSessionOfDevice go to the owner of a user. The first takes an apipb.UserSession, and returns
+	// a BoolValue. The second takes a peerpb.DeviceName, and returns a StringValue.
 	HasSessionEnded    = "HasSessionEnded"
 	GetSessionOfDevice = "GetSessionOfDevice"
 

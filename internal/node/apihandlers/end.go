@@ -18,7 +18,8 @@ func (h *Handlers) endSession(ctx context.Context, r *apipb.EndSessionRequest) (
 }
 
 // endOneSession logs out the devices whose last connection was in a session, and removes their push registrations. It
-// fails if it finds none, while the user has a device without a session, because the request may have meant that device.
+// fails if it finds none, while the user has a device without a session, because the request may have meant that
+// device.
 func (h *Handlers) endOneSession(ctx context.Context, r *apipb.EndSessionRequest) (*apipb.EndSessionResponse, error) {
 	user, session := invitation.User(r.GetSession().GetUser()), r.GetSession().GetId()
 	awaitCopy := h.config.Users.EndSession(user, session) // before the query, so that no device logs in after it

@@ -107,7 +107,9 @@ func TestASleepingPhoneLearnsThatItIsAGroup(t *testing.T) {
 	for _, kind := range []string{"callee_offline", "close"} {
 		var got []string
 		for _, e := range p.sent(kind) {
-			got = append(got, e.Others)
+			if e.Caller == "ann" && e.Callee == "cat" {
+				got = append(got, e.Others)
+			}
 		}
 		p.want("others in "+kind, got, "1")
 	}

@@ -40,7 +40,7 @@ func (p played) wantNoMediaEnd(second int, users ...string) {
 func TestACallInWhichNobodyCanTalkEnds(t *testing.T) {
 	t.Parallel()
 	scriptOfTwo(t, `
-		nodes=1 no-media=10m
+		nodes=1
 		   0s ann dials ben
 		   1s ben answers ann
 		 901s ben loses-media
@@ -58,7 +58,7 @@ func TestACallInWhichNobodyCanTalkEnds(t *testing.T) {
 
 func TestACallWhoseMediaNeverConnectsEnds(t *testing.T) {
 	t.Parallel()
-	const talk = " no-media=10m" + annTalksToBen + "700s ann hangs-up \n"
+	const talk = annTalksToBen + "700s ann hangs-up \n"
 	script(t, "media=blocked"+talk).wantNoMediaEnd(601, "ann", "ben")
 	script(t, "media=unreported"+talk).wantCallEnded("HUNG_UP 699 s")
 	const guestLeaves = "2s ann adds cat \n 3s cat answers ann \n 4s cat hangs-up"

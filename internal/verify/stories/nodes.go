@@ -2,7 +2,6 @@ package stories
 
 import (
 	"bytes"
-	"cmp"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -95,9 +94,9 @@ func (p *process) configure(config *ringfleet.Config) {
 	n, w := p.machine, p.machine.world
 	p.Process = w.cluster.Process(n.name)
 	config.API = &ringfleet.APIConfig{}
-	config.SingleDevice = w.story.Devices != "multi"
-	config.NoMediaTimeout = cmp.Or(w.story.NoMedia, ringfleet.Off)
-	config.Store, config.HistoryRetention = w.store, 24*time.Hour
+	config.SingleDevice = w.story.Devices == "single"
+	config.NoMediaTimeout = w.story.NoMedia
+	config.Store = w.store
 	config.TicketKeys = [][]byte{bytes.Repeat([]byte{w.ticketKey}, 32)}
 	config.WallClock = func() time.Time { return time.Now().Add(time.Duration(n.clock.Load())) }
 	config.Events.MaxAge = n.slips.eventsAge

@@ -30,6 +30,9 @@ var (
 	nodeNames = []string{"a", "b", "c"}
 )
 
+// defaultNoMedia is the no-media timeout that the manual promises if nothing is set.
+const defaultNoMedia = 10 * time.Minute
+
 // Story is the settings of a deployment, and what happens to it.
 type Story struct {
 	Nodes    int           // 1 to 3
@@ -37,7 +40,7 @@ type Story struct {
 	Devices  string        // the device policy: "single" or "multi"
 	Media    string        // "reported", "unreported", or "blocked" if it is reported and never connects
 	Limit    time.Duration // the time limit in may-invite's answer to a call of two; 0: none
-	NoMedia  time.Duration // the nodes' no-media timeout; 0: none
+	NoMedia  time.Duration // the nodes' no-media timeout; 0: their default
 	Desk     string        // the user whose apps have call waiting; "": nobody
 	Steps    []Step        // the earliest first
 	WithTwin bool          // it is a story of two, which also runs after a declined add
@@ -83,7 +86,7 @@ func (s Story) String() string {
 // Parse reads a story. A line has either settings such as "nodes=1", or one step such as "2s ben answers ann". Text
 // after # is a comment.
 func Parse(text string) (Story, error) {
-	s := Story{Nodes: 3, Latency: 2 * time.Millisecond, Devices: "single", Media: "reported"}
+	s := Story{Nodes: 3, Latency: 2 * time.Millisecond, Devices: "multi", Media: "reported"}
 	for line := range strings.Lines(text) {
 		line, _, _ = strings.Cut(line, "#")
 		var err error

@@ -1,6 +1,7 @@
 package stories
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -65,7 +66,7 @@ func Play(t *testing.T, story Story, trace bool) *judge.Chronicle {
 		Nodes:        story.Nodes,
 		ReportsMedia: story.Media != "unreported",
 		Limit:        story.Limit,
-		NoMedia:      story.NoMedia,
+		NoMedia:      cmp.Or(story.NoMedia, defaultNoMedia),
 		Desk:         story.Desk,
 		LowLimits:    story.LowLimits,
 		Apart:        [2]string{ben, eve},

@@ -61,7 +61,7 @@ type Chronicle struct {
 	Nodes        int
 	ReportsMedia bool          // the apps report their media
 	Limit        time.Duration // the time limit that may-invite gives to each call that begins with two users
-	NoMedia      time.Duration // the nodes' no-media timeout; 0: none
+	NoMedia      time.Duration // the nodes' no-media timeout
 	Apart        [2]string     // the users whom may-invite keeps apart
 	Desk         string        // the user whose apps have call waiting
 	LowLimits    bool          // the users have [LowBurst] and [LowInterval]

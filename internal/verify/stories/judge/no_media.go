@@ -39,8 +39,8 @@ func (c *Chronicle) stoppedByDeparture(l *Leg) spans {
 	return slices.DeleteFunc(stopped, func(s Span) bool { return !c.isNearDeparture(l, s.From) })
 }
 
-// idleByItself returns the idle times of a leg that no departure explains. Until the leg has had media, a departure that
-// has stopped another member's media explains them, too.
+// idleByItself returns the idle times of a leg that no departure explains. Until the leg has had media, a departure
+// that has stopped another member's media explains them, too.
 func (c *Chronicle) idleByItself(l *Leg) spans {
 	explained := c.stoppedByDeparture(l)
 	for _, other := range c.othersOf(l) {
@@ -127,7 +127,7 @@ func (c *Chronicle) noMediaShownAt(call string) Time {
 // nobody has shown such an end, or if that end had no cause.
 func (c *Chronicle) endedForNoMediaAt(call string) Time {
 	shown := c.noMediaShownAt(call)
-	if shown == Never || c.NoMedia == 0 {
+	if shown == Never {
 		return Never
 	}
 	for _, s := range slices.Backward(c.mayCountAsNoMedia(call).within(Span{0, shown})) {
@@ -143,11 +143,9 @@ func (t *trial) checkNoMedia(call string) {
 	shown := t.noMediaShownAt(call)
 	t.expect(s, shown == Never || t.endedForNoMediaAt(call) != Never,
 		"the call ends for lack of media at %v, although the timeout cannot have run out", round(shown))
-	if t.NoMedia != 0 {
-		idle := t.mustCountAsNoMedia(call).longest()
-		t.expect(s, idle.length() <= t.NoMedia+patience,
-			"nobody can talk from %v to %v, and the call goes on", round(idle.From), round(idle.To))
-	}
+	idle := t.mustCountAsNoMedia(call).longest()
+	t.expect(s, idle.length() <= t.NoMedia+patience,
+		"nobody can talk from %v to %v, and the call goes on", round(idle.From), round(idle.To))
 	if t.calm(call) {
 		t.checkNoMediaIsTold(s, shown)
 	}
