@@ -330,7 +330,7 @@ describe("in a browser", { concurrency: 4, timeout: 600_000 }, () => {
   });
 
   test("one user in two tabs: the newer login wins", async (t) => {
-    const { phone, ring } = await startNode(t);
+    const { phone, ring } = await startNode(t, "--device-policy", "single");
     const phones = await ring("single");
     const newer = await phone(left, "newer", { user: "single-callee" });
     assert.equal(await newer.login(), "");
@@ -348,7 +348,7 @@ describe("in a browser", { concurrency: 4, timeout: 600_000 }, () => {
   });
 
   test("one user in two tabs: both ring", async (t) => {
-    const { phone, ring } = await startNode(t, "--device-policy", "multi");
+    const { phone, ring } = await startNode(t);
     for (const [decision, reason] of [
       ["accept", "ANSWERED_ELSEWHERE"],
       ["refuse", "REJECTED_ELSEWHERE"],

@@ -8,7 +8,7 @@ import { logout, until } from "./phone.js";
 import { talker } from "./talker.js";
 
 test("a confirm that arrives after the caller's logout does not make an answered call missed", async (t) => {
-  const node = await TestNode.start("--accept-window", "5m", "--grace", "5m");
+  const node = await TestNode.start("--accept-window", "5m", "--grace", "5m", "--device-policy", "single");
   t.after(() => node.kill());
   const held = new Map<string, (() => void)[]>([
     ["confirmed", []],

@@ -38,7 +38,7 @@ before(async () => {
   const files = new Map<string, string>();
   [browser, far, site] = await Promise.all([
     launchBrowser({ camera: true }),
-    Far.start(0, "none", "--accept-window", "5m", "--device-policy", "multi"),
+    Far.start(0, "none", "--accept-window", "5m"),
     startSite(files),
   ]);
   const scripts = ["ringfleet", "webrtc"].map(

@@ -21,21 +21,31 @@ declare const ringfleet: { Client: typeof Client };
 
 /** Calls ring for longer than a slow machine needs to inspect them. */
 export const patient = { expireMs: 300_000, noResponseMs: 300_000 };
+const patientNode = ["--grace", "5m", "--accept-window", "5m"];
 
 export const files = new Map<string, string>();
 let browser: Browser;
 export let node: TestNode;
 export let site: string;
 export let api: string;
+const ownNodes = new Map<TestContext, TestNode>();
 before(async () => {
   api = `127.0.0.1:${await freePort()}`;
   [browser, node, site] = await Promise.all([
     launchBrowser({ camera: true, autoplay: false }),
-    TestNode.start("--grace", "5m", "--accept-window", "5m", "--api-address", api),
+    TestNode.start(...patientNode, "--api-address", api),
     startSite(files),
   ]);
 });
-after(() => Promise.all([browser.close(), node.kill()]));
+after(() => Promise.all([browser.close(), ...[node, ...ownNodes.values()].map((each) => each.kill())]));
+
+const nodeOf = (t: TestContext) => ownNodes.get(t) ?? node;
+
+/** Gives the pages and the callers of a test a node with further settings. */
+export async function useNode(t: TestContext, ...flags: string[]) {
+  const own = await TestNode.start(...patientNode, ...flags);
+  ownNodes.set(t, own);
+}
 
 /** An unexpected error in the console fails the test. That includes violations of the policy and React's warnings. */
 export async function newPage(t: TestContext, expected?: RegExp) {
@@ -51,7 +61,7 @@ export async function newPage(t: TestContext, expected?: RegExp) {
       [],
     );
   });
-  await page.addInitScript(installProbe, { node: node.url, width: process.env.SHOTS ? 640 : 160 });
+  await page.addInitScript(installProbe, { node: nodeOf(t).url, width: process.env.SHOTS ? 640 : 160 });
   return page;
 }
 
@@ -78,7 +88,7 @@ export async function open(t: TestContext, user: string, options?: ClientOptions
 
 /** A user without a browser and without media. */
 export async function caller(t: TestContext, user: string, name?: string) {
-  const client = new Client(node.url, { user, name, WebSocket, joinable: true });
+  const client = new Client(nodeOf(t).url, { user, name, WebSocket, joinable: true });
   t.after(() => client.logout());
   await client.login();
   return client;

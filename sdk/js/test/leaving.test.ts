@@ -28,7 +28,7 @@ before(async () => {
   await once(server.listen(0, "127.0.0.1"), "listening");
   origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const flags = [...tokenFlags(), "--origins", origin, "--grace", "5m", "--call-grace", "5m", "--expire", "10m"];
-  [browser, nodes] = await Promise.all([launchBrowser(), TestNode.cluster(2, ...flags)]);
+  [browser, nodes] = await Promise.all([launchBrowser(), TestNode.cluster(2, ...flags, "--store", "off")]);
 });
 after(async () => {
   await Promise.all([browser.close(), ...nodes.map((node) => node.kill())]);

@@ -173,8 +173,8 @@ const nameOf = (end?: Outcome) =>
   end ? [end.outcome, "code" in end && end.code, "reason" in end && end.reason].filter(Boolean).join(" ") : "no ending";
 
 test(`${tabs} tabs, ${calls} calls, seed ${seed}`, async (t) => {
-  const limits = ["login-rate-per-user", "login-rate-per-address"].flatMap((name) => [`--${name}`, "0"]);
-  const node = await TestNode.start("--device-policy", "multi", "--grace", "5m", ...limits);
+  const limits = ["login-rate-per-user", "login-rate-per-address", "pair-rate"].flatMap((name) => [`--${name}`, "0"]);
+  const node = await TestNode.start("--grace", "5m", ...limits);
   t.after(() => node.kill());
   const all = Array.from({ length: tabs }, (_, i) => new Tab(i, node.url));
   for (const tab of all) await tab.client.login();

@@ -40,8 +40,6 @@ async function startNodes(t: TestContext, folder: string) {
     grace,
     "--ticket-keys-file",
     keys,
-    "--device-policy",
-    "multi",
     "--store",
     join(folder, "store.db"),
     "--history-retention",

@@ -105,7 +105,7 @@ test("the node is killed and started again while it rings", async () => {
 });
 
 test("several devices: all ring, one answers", async () => {
-  const node = await start("--device-policy", "multi");
+  const node = await start();
   const [alice, phone1, phone2] = [phone(node, "alice"), phone(node, "bob"), phone(node, "bob")];
   const shown = [phone1, phone2].map((p) => {
     const all: IncomingInvitation[] = [];
@@ -129,7 +129,7 @@ test("several devices: all ring, one answers", async () => {
 });
 
 test("one device: the newer login wins, and ends what the older has sent", async () => {
-  const node = await start();
+  const node = await start("--device-policy", "single");
   const [older, bob] = [phone(node, "alice"), phone(node, "bob")];
   bob.client.on("invitation", () => undefined);
   await Promise.all([older.client.login(), bob.client.login()]);

@@ -10,7 +10,8 @@ import { until } from "./phone.js";
 import { connect, heard, talker } from "./talker.js";
 
 let node: TestNode;
-before(async () => (node = await TestNode.start()));
+// Only under the policy single does an app without groups refuse an add at once.
+before(async () => (node = await TestNode.start("--device-policy", "single")));
 after(() => node.kill());
 
 let lastWorld = 0;
@@ -127,7 +128,7 @@ describe("group calls", { concurrency: true }, () => {
     assert.equal((await ringing).outcome, "canceled");
     await assert.rejects(a.add("nobody"), { cause: "NO_SUCH_CALL" });
     for (const call of await connect(alice, carol))
-      await assert.rejects(call.add(bob.user), { cause: "GROUPS_UNSUPPORTED", message: /group calls/ });
+      await assert.rejects(call.add(bob.user), { cause: "GROUPS_UNSUPPORTED", message: /group call/ });
   });
 
   test("an open call keeps ringing after the first accept, and a member returns to it", async (t) => {

@@ -2,8 +2,9 @@
 
 import { execFileSync, spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
+import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { mkdtempSync } from "node:fs";
+import { mkdtempSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -78,10 +79,12 @@ export class TestNode {
     const size = flags.length;
     const gossip: string[] = [];
     while (gossip.length < size) gossip.push(`127.0.0.1:${await freePort()}`);
+    const keys = join(mkdtempSync(join(tmpdir(), "ringfleet-js-")), "gossip-keys");
+    writeFileSync(keys, randomBytes(32).toString("base64"), { mode: 0o600 });
     const nodes: TestNode[] = [];
     for (const [i, address] of gossip.entries()) {
-      const join = i ? ["--join", gossip[0]!] : [];
-      nodes.push(await TestNode.start("--name", `node-${i}`, "--gossip-address", address, ...join, ...flags[i]!));
+      const cluster = ["--gossip-address", address, "--gossip-keys-file", keys, ...(i ? ["--join", gossip[0]!] : [])];
+      nodes.push(await TestNode.start("--name", `node-${i}`, ...cluster, ...flags[i]!));
     }
     const deadline = Date.now() + 60_000;
     while ((await Promise.all(nodes.map((node) => node.members()))).some((members) => members < size)) {

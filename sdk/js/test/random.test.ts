@@ -131,6 +131,7 @@ async function startNode(folder: string, policy: string, { appsFile }: PushServi
     "links-url": `http://127.0.0.1:${port}`,
     "links-key-file": join(folder, "links"),
     "login-rate-per-user": 0,
+    "pair-rate": 0,
     linger: "15s",
     "presence-rate": 100,
     ...Object.fromEntries(

@@ -287,7 +287,7 @@ test("the node is killed while it rings, and starts again", async (t) => {
 });
 
 test("several devices", async (t) => {
-  const [multi, single] = await Promise.all([startNode(t, "--device-policy", "multi"), startNode(t)]);
+  const [multi, single] = await Promise.all([startNode(t), startNode(t, "--device-policy", "single")]);
   for (const [name, reason] of [
     ["accept", "ANSWERED_ELSEWHERE"],
     ["refuse", "REJECTED_ELSEWHERE"],

@@ -24,7 +24,7 @@ let node: TestNode;
 before(async () => {
   const timers = ["--grace", "5m", "--accept-window", "5m", "--expire", "10m", "--no-response", "5m"];
   const site = `${await startSite(new Map([["/seat", seatPage]]))}seat`;
-  node = await TestNode.start("--log-level", "error", ...timers);
+  node = await TestNode.start("--log-level", "error", "--pair-rate", "0", ...timers);
   stage = { browser: await launchChromium({ camera: true }), site, url: node.url };
 });
 after(() => Promise.all([stage.browser.close(), node.kill()]));

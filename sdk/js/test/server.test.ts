@@ -60,7 +60,7 @@ before(async () => {
   server = backEnd.listen(port, "127.0.0.1");
   await once(server, "listening");
   node = await TestNode.start(
-    ...["--auth", "jwt", "--token-audience", "ringfleet", "--api-address", apiAddress, "--log-level", "error"],
+    ...["--auth", "jwt", "--api-address", apiAddress, "--log-level", "error"],
     ...["--may-invite-url", `http://127.0.0.1:${port}/`, "--may-invite-timeout", "8s"],
     ...file("may-invite-secret", secret),
     ...["--turn-hook-url", `http://127.0.0.1:${port}/turn`, "--turn-hook-timeout", "5s"],

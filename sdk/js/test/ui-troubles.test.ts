@@ -9,7 +9,7 @@ import type { RingfleetCallElement } from "../src/ui.js";
 import { inFirefox } from "./browsers.js";
 import { inspect, part, press, reaches, shows } from "./element-page.js";
 import type { Probe } from "./element-page.js";
-import { api, caller, dial, holds, newPage, open, patient, plays, site, uses } from "./element-rig.js";
+import { api, caller, dial, holds, newPage, open, patient, plays, site, useNode, uses } from "./element-rig.js";
 import { until } from "./phone.js";
 
 // The globals of a page.
@@ -154,6 +154,7 @@ describe("the element in trouble", { concurrency: inFirefox ? 1 : 2, timeout: 60
   });
 
   test("a reload keeps the back camera, and a second tab continues the call as it was left", async (t) => {
+    await useNode(t, "--device-policy", "single");
     const { page: first, call } = await answered(t, "erin", true);
     await first.evaluate(() => void Object.defineProperty(navigator, "maxTouchPoints", { value: 5 }));
     await click(first, "Switch camera");
