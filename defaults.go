@@ -24,7 +24,7 @@ const (
 )
 
 // WithDefaults returns c with the default in each zero field. [Start] calls it. The fields whose default depends on
-// the machine or on the contents of the store stay zero: MaxConnections, TicketKeys, DeploymentID and HistoryRetention.
+// a file or on the contents of the store stay zero: TicketKeys, DeploymentID and HistoryRetention.
 func (c Config) WithDefaults() Config {
 	c.Name = cmp.Or(c.Name, defaultName)
 	c.Logger = cmp.Or(c.Logger, slog.Default())
@@ -63,6 +63,7 @@ func (c *Config) setCallDefaults() {
 func (c *Config) setConnectionDefaults() {
 	usual := gateway.Config{}.WithDefaults()
 	c.HookTimeout = cmp.Or(c.HookTimeout, usual.HookTimeout)
+	c.MaxConnections = cmp.Or(c.MaxConnections, usual.MaxConnections)
 	c.LoginRate = cmp.Or(c.LoginRate, usual.LoginRate)
 	c.LoginRatePerUser = cmp.Or(c.LoginRatePerUser, defaultLoginRatePerUser)
 	c.PresenceRate = cmp.Or(c.PresenceRate, usual.PresenceRate)

@@ -138,7 +138,10 @@ func restartable(t *testing.T, config ringfleet.Config) *testnode.Cluster {
 	t.Helper()
 	c := testnode.NewCluster(t, link.NetworkOptions{})
 	c.Config, c.KeepDefaults = config, true
-	c.Adjust = func(config *ringfleet.Config) { config.Cluster = nil }
+	c.Adjust = func(config *ringfleet.Config) {
+		config.Cluster.Link.Close()
+		config.Cluster = nil
+	}
 	c.Start("node")
 	return c
 }

@@ -3,11 +3,11 @@ package ringfleet
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"net"
 	"net/http"
 	"sync"
-	"testing"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -33,7 +33,7 @@ var _ client.Carrier = (*Node)(nil)
 func Start(config Config) (*Node, error) {
 	config = config.WithDefaults()
 	err := config.check()
-	if !testing.Testing() { // a test's node need not outlast its process
+	if !isTestBinary() { // a test's node need not outlast its process
 		err = errors.Join(err, config.checkRestart())
 	}
 	if err != nil {
@@ -52,6 +52,9 @@ func Start(config Config) (*Node, error) {
 	n.api = sync.OnceValue(n.newAPI)
 	return n, nil
 }
+
+// isTestBinary is like testing.Testing, but does not link the package testing into a production program.
+func isTestBinary() bool { return flag.Lookup("test.v") != nil }
 
 // Shutdown stops the node. It rejects new connections, moves the node's shards to the other members of its cluster,
 // tells every device to reconnect to another node, waits until callers have done so, and leaves the cluster. Calls

@@ -42,6 +42,7 @@ func (l answering) Contact(cluster.Member) (peers.Contact, bool) {
 // answeringFleet starts the nodes a, b and c. The links of the named nodes report pongs.
 func answeringFleet(t *testing.T, names ...string) (f *fleet, links *answers) {
 	f, links = newFleet(t, peers.NetworkOptions{}), new(answers)
+	f.Config.SingleDevice = true
 	f.Adjust = func(c *ringfleet.Config) {
 		if slices.Contains(names, c.Name) {
 			c.Cluster.Link = answering{c.Cluster.Link.(*peers.Memory), links}

@@ -16,6 +16,7 @@ import (
 // print writes the settings in use as a file for --config, each with its origin. It shows no secrets, because secrets
 // are in files and URLs are redacted.
 func (s *settings) print(w io.Writer) error {
+	s.node.MaxConnections = s.node.WithDefaults().MaxConnections // its flag points to this field
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	s.flags.VisitAll(func(fl *flag.Flag) {
 		if slices.Contains([]string{"config", "check", "version"}, fl.Name) {

@@ -114,10 +114,10 @@ func (w *world) start(node string, slip slip) *process {
 		Events:    events.Config{Sinks: []events.SinkConfig{{Name: "hook", Sink: hook, Batch: w.batch}}},
 		WallClock: time.Now, Logger: slog.New(slog.DiscardHandler),
 	}
-	config.Node = node
+	config.Node, config.SpoolDir = node, filepath.Dir(p.store.Name())
 	switch slip {
 	case withoutID:
-		config.Deployment = ""
+		config.Deployment = "made-by-the-node"
 	case otherCluster:
 		config.Cluster = "cals"
 	case shortAge:

@@ -241,7 +241,7 @@ var rules = []rule{
 		in: []string{"./..."},
 		except: []string{
 			"./store/sqlite", "./store/postgres", "./internal/command/nodecmd", "./cmd/node", "./cmd/ringfleet",
-			"./internal/verify/...", "./loadtest", "./examples/platform",
+			"./internal/verify/...", "./loadtest", "./examples/platform", "./examples/embed",
 		},
 		never:  []string{"modernc.org/...", "github.com/jackc/..."},
 		reason: "a program that embeds a node links a database driver only if it imports one itself",
