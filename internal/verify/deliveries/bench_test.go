@@ -116,7 +116,7 @@ func startAlone(b *testing.B, s *store.Store, sink events.Sink) *events.Stream {
 	config := events.Config{Sinks: []events.SinkConfig{{Name: "hook", Sink: sink}}, Backlog: 2 * saved.DefaultEvents}
 	st := storage.New(storage.Config{
 		Store: s, Retention: 24 * time.Hour, Cluster: "calls", Events: config, WallClock: time.Now,
-		Logger: slog.New(slog.DiscardHandler),
+		Logger: slog.New(slog.DiscardHandler), SpoolDir: b.TempDir(),
 	})
 	st.Start()
 	b.Cleanup(st.Close)
