@@ -260,7 +260,7 @@ func (w *world) call(b *browser) {
 }
 
 func (w *world) stepInCall(l leg) {
-	user := w.somebodyFor(l.in)
+	user, note := w.somebodyFor(l.in), []string{"a note", ""}[w.rand.IntN(2)]
 	switch w.rand.IntN(3) {
 	case 0:
 		w.note("%s adds %s to %s", l.in.name, user, l.ID())
@@ -268,7 +268,7 @@ func (w *world) stepInCall(l leg) {
 	case 1:
 		w.note("%s transfers %s to %s", l.in.name, l.ID(), user)
 		w.running.Go(func() {
-			err := l.Transfer(w.ctx(), user, client.CallOptions{})
+			err := l.Transfer(w.ctx(), user, client.CallOptions{Content: note})
 			w.note("the transfer of %s by %s: %v", l.ID(), l.in.name, err)
 		})
 	default:
