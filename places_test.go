@@ -276,8 +276,11 @@ func TestPlacesOverHTTP(t *testing.T) {
 		out.HangUp("")
 		o.wantFree("after it", 2)
 	})
-	withPlaces(t, 0, answering(strings.Replace(recipe, "call_places", "places", 1)), func(_ *testing.T, o *office) {
-		o.wantFree("with the name of the field in Go", 2)
+	withPlaces(t, 0, answering(strings.Replace(recipe, "call_places", "places", 1)), func(t *testing.T, o *office) {
+		_, err := o.user().Call(t.Context(), "bob", client.CallOptions{})
+		if !errors.Is(err, invitation.Forbidden) || !strings.Contains(err.Error(), `unknown field "places"`) {
+			t.Errorf("with the name of the field in Go: %v", err)
+		}
 	})
 	for _, places := range []string{
 		`2`, `{"key": "acme"}`, `{"max": 2}`, `{"key": "a", "max": "2"}`, `{"key": "a", "max": 1.5}`,

@@ -23,7 +23,7 @@ type reception struct {
 func atReception(t *testing.T, test func(*testing.T, *reception)) {
 	t.Helper()
 	config := ringfleet.Config{Decide: func(_ context.Context, q invitation.Question) (invitation.Decision, error) {
-		mayCall := q.Caller != "patient" || q.Returned
+		mayCall := q.Caller != "patient" || q.Returned || q.Purpose == invitation.PurposeMeet
 		return invitation.Decision{Allow: mayCall && !q.ByAPI}, nil
 	}}
 	synctest.Test(t, func(t *testing.T) {

@@ -105,7 +105,9 @@ func scan(text []byte) (b body) {
 		case "call_places":
 			b.places = placesOf(value)
 		default:
-			if _, isList := value.([]any); !isList || name != "allowed" { // that list answers a question with "callees"
+			_, isList := value.([]any)
+			isList = isList || value == nil   // Go writes null for an empty list
+			if !isList || name != "allowed" { // that list answers a question with "callees"
 				b.unknown = fmt.Sprintf("%.64q", name)
 			}
 		}
