@@ -67,13 +67,16 @@ func testUpgradeAndBack(t *testing.T, from installation, full bool) {
 		"--duration", fleet.LongestLoad.String(), "--allow-reconnects", "--takeover", "5s", "--mix", mix,
 		"--jwt-key-file", fileWith(t, key), "--jwt-audience", "ringfleet")
 	l.AwaitCalls()
-	for _, to := range []struct{ name, binary string }{{"new", newer}, {"old", older}} {
+	for _, to := range []struct {
+		name, binary string
+		args         []string
+	}{{"new", newer, from.steps}, {"old", older, slices.Concat(from.steps, from.rollback)}} {
 		for _, n := range u.Nodes() {
 			u.addState()
 			step := n.Name() + " is " + to.name
 			l.Phase(step)
 			u.drain(n)
-			u.start(n, fleet.StartOptions{Binary: to.binary})
+			u.start(n, fleet.StartOptions{Binary: to.binary, Args: to.args})
 			l.Lasts(pick(full, 10*time.Second, time.Second))
 			u.checkState(step)
 			u.endAnotherSession()

@@ -24,6 +24,8 @@ type installation struct {
 	steps []string
 	// claimsStore says that the operator then confirms, at one node, that the database is this deployment's.
 	claimsStore bool
+	// rollback has the flags that the operator adds when a node returns to the previous release.
+	rollback []string
 }
 
 var installations = map[string]installation{
@@ -31,6 +33,8 @@ var installations = map[string]installation{
 		settings:    keysOnly,
 		steps:       []string{"--deployment-id", "production"},
 		claimsStore: true,
+		// The new nodes keep a history, and save waiting events in the store. Only a node with a history delivers these.
+		rollback: []string{"--history-retention", "30d"},
 	},
 	"init": {settings: settingsOfInit},
 }
