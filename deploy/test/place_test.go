@@ -23,7 +23,7 @@ var ofThePlace = regexp.MustCompile(`^(` + strings.Join([]string{
 	// Where the data is, and whose it is.
 	`store`, `spool-dir`, `acme-folder`, `deployment-id`,
 	// Sizes.
-	`max-connections`, `nodes`,
+	`max-connections`,
 	// What collects the logs, and whether the network protects the operator address.
 	`log-format`, `admin-open-metrics`, `insecure-admin`,
 }, "|") + `)$`)
@@ -52,7 +52,8 @@ func TestInstallationsSetOnlyThePlace(t *testing.T) {
 	}
 	t.Run("manifests", func(t *testing.T) {
 		wantOnlyThePlace(t, variablesIn(fields(t, renderBase(t, componentNames(t)))))
-		for _, overlay := range []string{production, development, loadtest, large} {
+		// The overlay loadtest is no installation. Its nodes serve only the generator, which calls faster than a user may.
+		for _, overlay := range []string{production, development, large} {
 			wantOnlyThePlace(t, variablesIn(fields(t, render(t, overlay))))
 		}
 	})
@@ -65,7 +66,8 @@ func TestInstallationsSetOnlyThePlace(t *testing.T) {
 // variablesIn returns the node's variables in the result of [fields].
 func variablesIn(lines []string) []string {
 	names := map[string]bool{}
-	for _, match := range regexp.MustCompile(`\.(RINGFLEET_[A-Z_]+)`).FindAllStringSubmatch(strings.Join(lines, "\n"), -1) {
+	variable := regexp.MustCompile(`\.(RINGFLEET_[A-Z_]+)`)
+	for _, match := range variable.FindAllStringSubmatch(strings.Join(lines, "\n"), -1) {
 		names[match[1]] = true
 	}
 	return slices.Sorted(maps.Keys(names))
@@ -97,7 +99,8 @@ func TestEachInstallationHasItsOwnID(t *testing.T) {
 	}
 	want := readFile(t, overlayPath(t, "secrets", "deployment-id"))
 	spec := one[*appsv1.StatefulSet](t, production).Spec.Template.Spec
-	if got := idOf(t, pod{production, spec, spec.Containers[0], environment(t, production, spec.Containers[0])}); got != want {
+	p := pod{production, spec, spec.Containers[0], environment(t, production, spec.Containers[0])}
+	if got := idOf(t, p); got != want {
 		t.Errorf("a pod of the manifests has the id %q, want %q", got, want)
 	}
 

@@ -14,8 +14,8 @@ import (
 )
 
 // codec encodes and decodes messages. For a malformed body it returns no error. Instead it marks the message with the
-// field number `unread`, so that the guard still counts and logs the request, and answers with an API error. A body with an
-// unknown field counts as malformed. An empty JSON body decodes to an empty message.
+// field number `unread`, so that the guard still counts and logs the request, and answers with an API error.
+// A body with an unknown field counts as malformed. An empty JSON body decodes to an empty message.
 type codec struct {
 	name string
 	json bool

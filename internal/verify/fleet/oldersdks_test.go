@@ -21,7 +21,8 @@ func TestOlderSDKs(t *testing.T) {
 		os.Chtimes(filepath.Join(source, "sdk/js/package-lock.json"), time.Time{}, time.Unix(1, 0)),
 	)
 	const scenarios = "^([^c]|c[^o])" // everything but "conversation/", which uses no node
-	runsIn(t, source, "go", "run", "./sdk/conformance", "--sdk", sdks, "--only", scenarios, "--node", built(t).Path("node"))
+	node := built(t).Path("node")
+	runsIn(t, source, "go", "run", "./sdk/conformance", "--sdk", sdks, "--only", scenarios, "--node", node)
 }
 
 // makeScriptsExecutable restores the mode that [fleet.Source] does not keep.

@@ -22,7 +22,7 @@ import (
 
 // TestOlderStore lets a node of the previous release create a store, uses it with a node of this commit, and then with
 // the older node again. At each step every node writes a registration, a do-not-disturb, a call and a group call, and
-// must read what all nodes have written so far. With PostgreSQL a second node of the previous release runs all the time.
+// must read what all nodes have written so far. With PostgreSQL a second older node runs all the time.
 func TestOlderStore(t *testing.T) {
 	requireSize(t)
 	t.Run("SQLite", func(t *testing.T) { testOlderStore(t, filepath.Join(t.TempDir(), "store.db"), 1) })

@@ -9,7 +9,8 @@ import (
 )
 
 // Promised is the previous release. Its SDKs, tickets and stores work with this commit, its programs work after the
-// upgrade steps of the changelog, and its nodes form one cluster with the nodes of this commit. `make compat` checks that.
+// upgrade steps of the changelog, and its nodes form one cluster with the nodes of this commit. `make compat`
+// checks that.
 const Promised = "6d1b74f0"
 
 // Source returns a directory with the files of a commit of the repository around the working directory. The caller must
