@@ -73,7 +73,7 @@ func (c Config) warnOfOpenings() {
 			"hint", "set --gossip-keys-file and --peer-tls-cert-file (Cluster.GossipKeys and Cluster.TLS)")
 	}
 	if c.InsecureAdmin && c.AdminTokenFile == "" {
-		c.Logger.Warn("insecure-admin is set: anyone who reaches the admin address can see the cluster and change its members",
+		c.Logger.Warn("insecure-admin is set: anyone who reaches the admin address can change the cluster's members",
 			"hint", "set --admin-tokens-file (Config.AdminTokenFile)")
 	}
 	if c.API.isUnencrypted() {

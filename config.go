@@ -134,8 +134,8 @@ type Config struct {
 	NoStore bool
 	// HistoryRetention is how long a call stays in the history in Store: a minute or more, or [Off] for no history. All
 	// nodes of a cluster need the same value. If the store remembers a longer retention, older calls are hidden at once,
-	// and deleted after a day. The default is 30 days. If the store was used with another retention, a node with the
-	// default records its calls, deletes no record, and warns.
+	// and deleted after a day. The default is 30 days. It applies only to a history that has begun with it. In any other
+	// history a node with the default records its calls, deletes no record, and warns.
 	HistoryRetention time.Duration
 	// HistoryConfirm applies a lower HistoryRetention, Events.MaxAge or Events.Backlog at once, or takes over the store
 	// of another cluster or deployment. It names the change as the node's warning does, such as "ringfleet:30d". Commas

@@ -107,7 +107,12 @@ func TestHandlersWithoutTokensRefuseStrangers(t *testing.T) {
 				"a web page":      func(r *http.Request) { r.Host = "evil.example" },
 			} {
 				method, path, _ := strings.Cut(c.request, " ")
-				r := httptest.NewRequestWithContext(t.Context(), method, "http://localhost"+path, strings.NewReader(`{"user":"bob"}`))
+				r := httptest.NewRequestWithContext(
+					t.Context(),
+					method,
+					"http://localhost"+path,
+					strings.NewReader(`{"user":"bob"}`),
+				)
 				r.RemoteAddr = "127.0.0.1:1"
 				r.Header.Set("Content-Type", "application/json")
 				change(r)
@@ -212,9 +217,13 @@ func TestANewStoreHasAHistoryAndAnOwner(t *testing.T) {
 		if refusals := run(path, "") + run(path, ""); refusals != "" {
 			t.Errorf("production was refused: %s", refusals)
 		}
-		content, err := os.ReadFile(path)
+		files, err := filepath.Glob(path + "*")
 		must(t, err)
-		must(t, os.WriteFile(copied, content, 0o600))
+		for _, file := range files {
+			content, err := os.ReadFile(file)
+			must(t, err)
+			must(t, os.WriteFile(copied+strings.TrimPrefix(file, path), content, 0o600))
+		}
 		for name, refusal := range map[string]string{"a copy": run(copied, ""), "another cluster": run(path, "staging")} {
 			if !strings.Contains(refusal, "belongs to another deployment") {
 				t.Errorf("%s: got %q", name, refusal)

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"strings"
 
 	"github.com/ringfleet/ringfleet/internal/files/kept"
 )
@@ -16,9 +17,6 @@ import (
 const (
 	// ticketKeyFile is in SpoolDir. It has the format of the command's setting ticket-keys-file.
 	ticketKeyFile = "ringfleet.ticket-key"
-	// deploymentIDSuffix is appended to the path of an SQLite file. A copy of only the database lacks the id, so that a
-	// test server with that copy rings no real phone.
-	deploymentIDSuffix = ".deployment-id"
 
 	// A development node has a key and an id that everybody knows, because everybody may log in as any user there.
 	developmentTicketKey    = "the ticket key of development nodes"
@@ -87,7 +85,7 @@ func (c Config) deploymentID() (string, error) {
 	if c.DeploymentID != "" || file == "" {
 		return cmp.Or(c.DeploymentID, developmentDeploymentID), nil
 	}
-	path := file + deploymentIDSuffix
+	path := deploymentIDFile(file)
 	id, err := kept.Value(path, rand.Text())
 	if err != nil {
 		return "", fmt.Errorf("ringfleet: cannot keep the id of this deployment beside the database: %w: "+
@@ -97,6 +95,13 @@ func (c Config) deploymentID() (string, error) {
 		return "", fmt.Errorf("ringfleet: %s has no id: restore the file, or set DeploymentID", path)
 	}
 	return id, nil
+}
+
+// deploymentIDFile returns the file with the id for an SQLite file. People copy a database with the patterns
+// ringfleet.db* and *.db. The name matches neither, so that a test server with such a copy rings no real phone.
+func deploymentIDFile(database string) string {
+	directory, name := filepath.Split(database)
+	return filepath.Join(directory, "deployment-id."+strings.TrimSuffix(name, filepath.Ext(name)))
 }
 
 // withKeptValues returns c with the ticket key and the deployment id that the node makes for itself.

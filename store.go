@@ -27,7 +27,7 @@ func (c Config) checkStore() error {
 		"DeploymentID is invalid: want up to 64 letters, digits, dots, hyphens and underscores")
 	if r := c.HistoryRetention; r != 0 && r != Off {
 		m.want(r >= minRetention, "HistoryRetention is %v: want %v or more, or Off for no history", r, minRetention)
-		m.want(c.Store != nil, "HistoryRetention is set, but Store is not: history needs a database")
+		m.want(c.Store != nil, "HistoryRetention is set, but the node has no Store: history needs a database")
 	}
 	m.want(c.Store == nil || !c.NoStore, "Store and NoStore are both set: set only one of them")
 	if c.Store != nil && c.Store.Dialect() == store.SQLite {

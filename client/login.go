@@ -112,7 +112,7 @@ func (c *Client) reportAttempt(ctx context.Context, err, previous error) {
 	c.emitSession(LoginAttemptFailed, err)
 	c.unlockAndFlush()
 	if !isHeard && (previous == nil || previous.Error() != err.Error()) {
-		slog.WarnContext(ctx, "ringfleet: the login is being retried", "error", err)
+		slog.Default().WarnContext(ctx, "ringfleet: the login is being retried", "error", err)
 	}
 }
 

@@ -32,8 +32,9 @@ type Authenticator = auth.Authenticator
 // A backend may have a method Silent(user invitation.User, device invitation.Device). It is called, maybe several
 // times, for a connection whose pong is 10 s overdue; see [Gateway.Silence].
 //
-// A backend may have a method SignOut(ctx context.Context, conn uint64, user invitation.User, device invitation.Device)
-// error, which may block. It logs a device out after Config.Refresh has said that its session is over.
+// A backend may have a method SignOut(ctx context.Context, conn uint64, user invitation.User, device invitation.Device,
+// ended string) error, which may block. It logs a device out whose session is over. ended is that session if the back
+// end has ended it, and "" if Config.Refresh has signed the device out.
 //
 // A backend that knows calls has a method Talk, which is like Say but takes an *[invitation.Talk]. Say never gets one.
 type Backend interface {

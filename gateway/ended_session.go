@@ -11,9 +11,11 @@ import (
 
 // This file keeps out a device whose session has ended, although its token is still valid.
 
-// sessionBackend is the optional method SessionEnded of a [Backend]. It may block until ctx is done.
+// sessionBackend has optional methods of a [Backend]. They may block until ctx is done.
 type sessionBackend interface {
 	SessionEnded(ctx context.Context, user invitation.User, session string) (bool, error)
+	// SessionOf returns the session in which a device is logged in, or "" if that is unknown.
+	SessionOf(ctx context.Context, user invitation.User, device invitation.Device) string
 }
 
 const (
@@ -26,17 +28,20 @@ const (
 )
 
 // attachInSession is attach, unless the session of the login has ended. A device that reconnects is attached even then,
-// and is logged out before its next frame, so that the records of its calls get its reports.
+// and is logged out before its next frame, so that the records of its calls get its reports. But it must not
+// replace a newer login of the same device.
 func (c *conn) attachInSession(l *wire.Login) *rejection {
 	ended, err := c.sessionEnded(l.Session)
-	if ended && !l.Resume {
-		return c.g.unauthenticated(auth.ErrSignedOut)
+	if ended {
+		if !l.Resume || c.isInAnotherSession(l) {
+			return c.g.unauthenticated(auth.ErrSignedOut)
+		}
 	}
 	if r := c.attach(l); r != nil {
 		return r
 	}
 	if ended {
-		c.signOut()
+		c.signOut(l.Session)
 	} else if err != nil {
 		c.checkSessionAfter(l.Session, firstSessionPause)
 	}
@@ -53,13 +58,24 @@ func (c *conn) sessionEnded(session string) (bool, error) {
 	return b.SessionEnded(ctx, c.user, session)
 }
 
+func (c *conn) isInAnotherSession(l *wire.Login) bool {
+	b, ok := c.g.backend.(sessionBackend)
+	if !ok {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), sessionWait)
+	defer cancel()
+	current := b.SessionOf(ctx, c.user, l.Device)
+	return current != "" && current != l.Session
+}
+
 func (c *conn) checkSessionAfter(session string, pause time.Duration) {
 	time.AfterFunc(pause, func() {
 		if c.ending() {
 			return
 		}
 		if ended, err := c.sessionEnded(session); ended {
-			c.signOut()
+			c.signOut(session)
 		} else if err != nil {
 			c.checkSessionAfter(session, min(2*pause, lastSessionPause))
 		}

@@ -23,7 +23,7 @@ const (
 
 // signOutBackend is the optional method SignOut of a [Backend].
 type signOutBackend interface {
-	SignOut(ctx context.Context, conn uint64, user invitation.User, device invitation.Device) error
+	SignOut(ctx context.Context, conn uint64, user invitation.User, device invitation.Device, ended string) error
 }
 
 // refreshed reports whether Config.Refresh renews the connection's identity.
@@ -83,7 +83,7 @@ func (c *conn) refresh() {
 	who, err := c.askRefresh()
 	if auth.Explain(err) != nil {
 		c.g.stats.renewals[1].Add(1)
-		c.signOut()
+		c.signOut("")
 		return
 	}
 	c.mu.Lock()
@@ -126,13 +126,14 @@ func (c *conn) askRefresh() (renewed auth.Identity, err error) {
 }
 
 // signOut logs the device out, unless it has another connection by now. The backend ends the connection when the device
-// has reported its calls. Without the backend's help the connection ends at once.
-func (c *conn) signOut() {
+// has reported its calls. Without the backend's help the connection ends at once. ended is the session that the back
+// end has ended, or "" if Refresh has signed the device out.
+func (c *conn) signOut(ended string) {
 	g := c.g
 	if b, ok := g.backend.(signOutBackend); ok && !c.ending() {
 		ctx, cancel := context.WithTimeout(context.Background(), changeTimeout)
 		defer cancel()
-		err := b.SignOut(ctx, c.id, c.user, c.device)
+		err := b.SignOut(ctx, c.id, c.user, c.device, ended)
 		if err == nil {
 			return
 		}

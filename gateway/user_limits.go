@@ -38,7 +38,9 @@ func frameRateFor(l *invitation.Limits) float64 {
 // FitTo raises the limits of each connection, so that one device can use all of a user's limits.
 func (c *Config) FitTo(users invitation.Limits) {
 	const highest = 1 << 24 // keeps the products within an int of 32 bits
-	users = users.AtMost(invitation.Limits{MaxOutgoing: highest, MaxIncoming: highest, SendRate: highest, SendBurst: highest})
+	users = users.AtMost(invitation.Limits{
+		MaxOutgoing: highest, MaxIncoming: highest, SendRate: highest, SendBurst: highest,
+	})
 	usual := Config{}.WithDefaults()
 	c.Backlog = FramesPerCall * (users.MaxIncoming + users.MaxOutgoing)
 	c.FrameBurst = max(usual.FrameBurst, burstFor(&users))

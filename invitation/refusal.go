@@ -143,7 +143,10 @@ var Causes = []CauseRow{
 		TokenSignature, "UNAUTHORIZED", "the token's signature does not match the node's keys",
 		"check that the node's keys come from the token's issuer",
 	},
-	{TokenExpired, "UNAUTHORIZED", "the token has expired", "get a new token; check the clocks if it is new"},
+	{
+		TokenExpired, "UNAUTHORIZED", "the token has expired, or its session has ended",
+		"get a new token, or sign in again; check the clocks if the token is new",
+	},
 	{TokenNoExpiry, "UNAUTHORIZED", "the token has no exp", "issue tokens that expire"},
 	{TokenNotYetValid, "UNAUTHORIZED", "the token's nbf is in the future", "wait; check the clocks"},
 	{

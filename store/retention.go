@@ -31,6 +31,8 @@ type Retention struct {
 	// Shorter will replace Keep at the time ShorterAt. Both are zero if no change is pending.
 	Shorter   time.Duration
 	ShorterAt time.Time
+	// BeganByDefault means that the history has begun with a request whose field Default was set.
+	BeganByDefault bool
 }
 
 // RequestRetention records a node's retention, and returns the retention that applies. A longer retention applies at
@@ -56,9 +58,16 @@ func (s *Store) RequestRetention(ctx context.Context, now time.Time, want Retent
 			return err
 		}
 		r = stored.after(want, now)
-		_, err = tx.ExecContext(ctx, `INSERT INTO ringfleet_retention (id, `+retentionColumns+`) VALUES (1, $1, $2, $3, $4)
+		_, err = tx.ExecContext(
+			ctx,
+			`INSERT INTO ringfleet_retention (id, `+retentionColumns+`) VALUES (1, $1, $2, $3, $4, $5)
 			ON CONFLICT (id) DO UPDATE SET cluster_name = $1, keep_ms = $2, shorter_ms = $3, shorter_at = $4`,
-			r.Cluster, r.Keep.Milliseconds(), r.Shorter.Milliseconds(), toMillis(r.ShorterAt))
+			r.Cluster,
+			r.Keep.Milliseconds(),
+			r.Shorter.Milliseconds(),
+			toMillis(r.ShorterAt),
+			r.BeganByDefault,
+		)
 		return err
 	})
 	return r, err
@@ -82,15 +91,17 @@ func (r Retention) after(want RetentionRequest, now time.Time) Retention {
 	}
 	limit := saved.Limit[time.Duration]{Keep: r.Keep, Lower: r.Shorter, LowerAt: r.ShorterAt}
 	limit = limit.After(want.Retention, want.Confirmed, now)
-	return Retention{Cluster: want.Cluster, Keep: limit.Keep, Shorter: limit.Lower, ShorterAt: limit.LowerAt}
+	r.Cluster, r.Keep = want.Cluster, limit.Keep
+	r.Shorter, r.ShorterAt = limit.Lower, limit.LowerAt
+	return r
 }
 
-const retentionColumns = `cluster_name, keep_ms, shorter_ms, shorter_at`
+const retentionColumns = `cluster_name, keep_ms, shorter_ms, shorter_at, began_by_default`
 
 func readRetention(ctx context.Context, tx *sql.Tx) (r Retention, err error) {
 	var keep, shorter, at int64
 	err = tx.QueryRowContext(ctx, `SELECT `+retentionColumns+` FROM ringfleet_retention`).
-		Scan(&r.Cluster, &keep, &shorter, &at)
+		Scan(&r.Cluster, &keep, &shorter, &at, &r.BeganByDefault)
 	r.Keep, r.Shorter = time.Duration(keep)*time.Millisecond, time.Duration(shorter)*time.Millisecond
 	r.ShorterAt = fromMillis(at)
 	return r, err
@@ -100,7 +111,7 @@ func readRetention(ctx context.Context, tx *sql.Tx) (r Retention, err error) {
 // all the same. If they are older than the request allows, the result keeps all of them for saved.LowerDelay. If the
 // request is only the default, the result is zero.
 func firstRetention(ctx context.Context, tx *sql.Tx, now time.Time, want RetentionRequest) (Retention, error) {
-	r := Retention{Cluster: want.Cluster, Keep: want.Retention}
+	r := Retention{Cluster: want.Cluster, Keep: want.Retention, BeganByDefault: want.Default}
 	var oldest sql.NullInt64
 	err := tx.QueryRowContext(ctx, `SELECT min(ended_at) FROM ringfleet_history`).Scan(&oldest)
 	if oldest.Valid && want.Default {

@@ -128,7 +128,7 @@ func run(ctx context.Context, out io.Writer, address string, serve bool) error {
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir)
+	defer func() { _ = os.RemoveAll(dir) }()
 	db, err := sqlite.Open(filepath.Join(dir, "ringfleet.db"))
 	if err != nil {
 		return err

@@ -95,7 +95,8 @@ func (n *Node) APIHandler() http.Handler {
 		return local.Only(n.tracedAPI(), "without tokens the API serves only this machine: use 127.0.0.1 or localhost")
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		http.Error(w, "the API has no tokens: set API.TokensFile, or call Node.API in the node's process", http.StatusForbidden)
+		const message = "the API has no tokens: set API.TokensFile, or call Node.API in the node's process"
+		http.Error(w, message, http.StatusForbidden)
 	})
 }
 

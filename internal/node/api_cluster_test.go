@@ -425,7 +425,10 @@ func receivedBy(t *testing.T, node *ringfleet.Node) int {
 func metricOf(t *testing.T, node *ringfleet.Node, metric string) int {
 	t.Helper()
 	recorder := httptest.NewRecorder()
-	node.AdminHandler().ServeHTTP(recorder, testnode.LocalRequest(context.Background(), http.MethodGet, "/metrics", http.NoBody))
+	node.AdminHandler().ServeHTTP(
+		recorder,
+		testnode.LocalRequest(context.Background(), http.MethodGet, "/metrics", http.NoBody),
+	)
 	line := regexp.MustCompile(`(?m)^` + regexp.QuoteMeta(metric) + ` (\d+)$`).FindStringSubmatch(recorder.Body.String())
 	if line == nil {
 		t.Fatalf("the node has no metric %s", metric)

@@ -103,7 +103,7 @@ func TestGroup(t *testing.T) {
 func TestGroupOverWebSockets(t *testing.T) {
 	t.Parallel()
 	often, large := ringfleet.Config{}, ringfleet.Config{}
-	often.UserLimits = invitation.Limits{SendBurst: 1e6, PairRate: ringfleet.Off} // enough for all calls, however fast the machine is
+	often.UserLimits.SendBurst = 1e6 // enough for all calls, however fast the machine is
 	large.UserLimits.MaxOutgoing = 1_000
 	t.Run("100 callees", func(t *testing.T) { callTeam(t, 100, *groupCalls, often) })
 	t.Run("a large team", func(t *testing.T) { callTeam(t, testmain.Pick(300, 1_000), 1, large) })

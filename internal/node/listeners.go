@@ -173,8 +173,9 @@ func (n *Node) AdminHandler() http.Handler {
 	return observe.Admin{
 		Gatherer: n.metrics.all(), Ready: n.Ready, Status: func() any { return n.config.Status(n.State()) },
 		StatusOfAll: n.statusOfAll, AcceptMembers: n.peers.AcceptMembers, Events: n.eventsHandler(), Tokens: n.tokens,
-		OpenMetrics: n.config.Admin.OpenMetrics, NoPage: n.config.Admin.NoPage, Explain: apiserver.ExplainHandler(apiBackend{n}),
-		Warning: n.storage.Rejection, Insecure: n.config.Admin.Insecure, Development: n.config.Development,
+		OpenMetrics: n.config.Admin.OpenMetrics, NoPage: n.config.Admin.NoPage, Warning: n.storage.Rejection,
+		Explain:  apiserver.ExplainHandler(apiBackend{n}),
+		Insecure: n.config.Admin.Insecure, Development: n.config.Development,
 	}.Handler()
 }
 

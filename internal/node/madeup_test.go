@@ -28,7 +28,7 @@ const sendsInAMinute = 20 + 6
 func withSlowSender(t *testing.T, hook bool, config ringfleet.Config, test func(*slowSender)) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &slowSender{t: t}
-		config.UserLimits.SendRate, config.UserLimits.PairRate = 0.1, ringfleet.Off
+		config.UserLimits.SendRate = 0.1
 		config.Events = s.backEnd.config()
 		if hook {
 			config.MayInvite = func(context.Context, invitation.User, invitation.User) (bool, error) {

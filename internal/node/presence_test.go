@@ -12,7 +12,6 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
-	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -23,7 +22,7 @@ type presences = map[invitation.User]invitation.Presence
 func TestPresence(t *testing.T) {
 	node := start(t, ringfleet.Config{
 		ClientAddress: "127.0.0.1:0",
-		Authenticator: auth.Development{}, MayInvite: func(_ context.Context, _, callee invitation.User) (bool, error) { return callee != "secret", nil },
+		MayInvite:     func(_ context.Context, _, callee invitation.User) (bool, error) { return callee != "secret", nil },
 	})
 	address := "ws://" + node.ClientAddress().String()
 	bob := dial(t, node, client.Options{User: "bob", Device: "phone"})

@@ -39,10 +39,24 @@ func (n *Node) EndSession(ctx context.Context, user invitation.User, session str
 }
 
 // SignOut is the optional method of gateway.Backend. It leaves no standing order, because the device is connected.
-func (b backend) SignOut(ctx context.Context, conn uint64, user invitation.User, device invitation.Device) error {
+func (b backend) SignOut(
+	ctx context.Context, conn uint64, user invitation.User, device invitation.Device, ended string,
+) error {
 	err := b.node.users.LogOutHere(ctx, user, device, conn)
-	_, notRemoved := b.node.pushes.Forget(ctx, user, device)
+	if b.node.pushes == nil {
+		return err
+	}
+	_, notRemoved := b.node.pushes.ForgetFunc(ctx, user, func(r push.Registration) bool {
+		// The user may have signed in again on this device since that session has ended.
+		isOfAnotherSession := ended != "" && r.Session != "" && r.Session != pseudonym.Session(user, ended)
+		return r.Device == device && !isOfAnotherSession
+	})
 	return errors.Join(err, notRemoved)
+}
+
+// SessionOf is the optional method of gateway.Backend.
+func (b backend) SessionOf(ctx context.Context, user invitation.User, device invitation.Device) string {
+	return b.node.users.SessionOf(ctx, user, device)
 }
 
 // SessionEnded is the optional method of gateway.Backend.

@@ -84,6 +84,44 @@ func TestASignOutByRefreshRemovesThePushRegistrations(t *testing.T) {
 	c.await("home webpush", c.registrations)
 }
 
+func TestAReconnectInAnEndedSessionSparesTheDevicesNextSession(t *testing.T) {
+	for _, stays := range []bool{true, false} {
+		c := newPushCluster(t, session.Multi)
+		if err := c.nodes[0].EndSession(t.Context(), "bob", "earlier"); err != nil {
+			t.Fatal(err)
+		}
+		next := c.signIn(1, "phone", time.Hour)
+		if !stays {
+			if err := next.Logout(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		old := &client.Tunneled{Open: func(context.Context) (client.Tunnel, error) {
+			who := auth.Identity{User: "bob", Session: "earlier", Expires: time.Now().Add(time.Hour)}
+			return testnode.Attach(c.nodes[2], ringfleet.AttachOptions{Identity: &who})
+		}}
+		ended := make(endSignal, 2)
+		login := invitation.Login{User: "bob", Device: "phone", Resume: true}
+		if _, err := old.Dial(t.Context(), login, ended); err == nil {
+			<-ended
+		}
+		if got := c.registrations(); got != "phone webpush" || next.Connected() != stays {
+			t.Errorf("the registrations are %q, and the next session is connected: %v", got, next.Connected())
+		}
+	}
+}
+
+// endSignal is a client.Receiver that gets a value when its connection ends.
+type endSignal chan struct{}
+
+func (e endSignal) Lost(error) { e <- struct{}{} }
+
+func (e endSignal) Receive(d invitation.Down) {
+	if d.Ending != nil {
+		e <- struct{}{}
+	}
+}
+
 // putInSession registers a device of bob as a back end does.
 func (c *pushCluster) putInSession(device, id string) error {
 	r := c.mock.NewRegistration(pushmock.Web)

@@ -31,7 +31,10 @@ func TestStatusOfAllNodes(t *testing.T) {
 		ask := func() answer {
 			t.Helper()
 			start, recorder := time.Now(), httptest.NewRecorder()
-			a.AdminHandler().ServeHTTP(recorder, testnode.LocalRequest(context.Background(), http.MethodGet, "/status/nodes", http.NoBody))
+			a.AdminHandler().ServeHTTP(
+				recorder,
+				testnode.LocalRequest(context.Background(), http.MethodGet, "/status/nodes", http.NoBody),
+			)
 			text, err := io.ReadAll(recorder.Body)
 			var got answer
 			if err == nil {

@@ -130,7 +130,10 @@ func TestAPICertificate(t *testing.T) {
 	files := newCertFiles(t)
 	config := ringfleet.Config{
 		Authenticator: auth.Development{},
-		API:           &ringfleet.APIConfig{Address: "127.0.0.1:0", ClientTLS: &ringfleet.TLS{Cert: files.cert, Key: files.cert}},
+		API: &ringfleet.APIConfig{
+			Address:   "127.0.0.1:0",
+			ClientTLS: &ringfleet.TLS{Cert: files.cert, Key: files.cert},
+		},
 	}
 	if node, err := ringfleet.Start(config); err == nil {
 		t.Error("a node starts with a certificate for a key:", node.Shutdown(t.Context()))

@@ -160,7 +160,8 @@ CREATE TABLE ringfleet_retention (
     cluster_name text NOT NULL,
     keep_ms bigint NOT NULL,
     shorter_ms bigint NOT NULL,
-    shorter_at bigint NOT NULL
+    shorter_at bigint NOT NULL,
+    began_by_default boolean DEFAULT false NOT NULL
 );
 CREATE TABLE ringfleet_runs (
     cluster_name text NOT NULL COLLATE pg_catalog."C",
@@ -208,8 +209,8 @@ INSERT INTO ringfleet_deleted (user_hash, entry, until_at) VALUES ('81b637d8fcd2
 INSERT INTO ringfleet_deleted (user_hash, entry, until_at) VALUES ('81b637d8fcd2c6da6359e6963113a1170de795e4b725b84d1e0b4cfd9ec58ce9', '00104000000000000000000000', 7258118600123);
 INSERT INTO ringfleet_do_not_disturb (user_id, until_at, response, changed_ns) VALUES ('bob', 7258119300123, '开会 ''til 5', 7258118400123000007);
 INSERT INTO ringfleet_do_not_disturb (user_id, until_at, response, changed_ns) VALUES ('carol', 0, '', 7258118409123000000);
-INSERT INTO ringfleet_drafts (subject, writer, cluster_name, run, taken_at, closed_at, talking, staying, users, event, hearing) VALUES ('28ee5699c53a8ec92a1095be916efead', 6059401935338055674, 'ours', 'a.1', 1799122582019, 0, true, false, '1508b697895abf03d55c 9d017e2681b7f31725e1', '\x0808121000016c0000000000000000000000000018a2ee90e5a788990322036c656532037a6f65ca010808032080909de91a', 0);
-INSERT INTO ringfleet_drafts (subject, writer, cluster_name, run, taken_at, closed_at, talking, staying, users, event, hearing) VALUES ('9304f8ca3153b27856b0194cf725ebff', 72371119135338353, 'ours', 'a.1', 1799122582019, 0, true, false, '26ae784d194a57604643 9d017e2681b7f31725e1', '\x0808121000016b00000000000000000000000000189cee90e5a788990322036b696d32037a6f65ca010808032080909de91a', 0);
+INSERT INTO ringfleet_drafts (subject, writer, cluster_name, run, taken_at, closed_at, talking, staying, users, event, hearing) VALUES ('28ee5699c53a8ec92a1095be916efead', 2609392614214379039, 'ours', 'a.1', 1799125103298, 0, true, false, '1508b697895abf03d55c 9d017e2681b7f31725e1', '\x0808121000016c0000000000000000000000000018f8bdaf97b188990322036c656532037a6f65ca010808032080909de91a', 0);
+INSERT INTO ringfleet_drafts (subject, writer, cluster_name, run, taken_at, closed_at, talking, staying, users, event, hearing) VALUES ('9304f8ca3153b27856b0194cf725ebff', 7179696142309513109, 'ours', 'a.1', 1799125103298, 0, true, false, '26ae784d194a57604643 9d017e2681b7f31725e1', '\x0808121000016b0000000000000000000000000018f4bdaf97b188990322036b696d32037a6f65ca010808032080909de91a', 0);
 INSERT INTO ringfleet_erasures (user_hash, erased_at) VALUES ('1dd9fb612aac31eccdb1690a1ce14107cc79e9c70e2fc1485bf238b026c4f8dc', 7258118800123);
 INSERT INTO ringfleet_history (invitation, caller, callee, ended_at, caller_device, callee_device, channel_id, group_key, outcome, local_state, local_error, reason, unanswered, sent_at, ring_ms, call_ended_at, call_reason, call_ended_by, call_one_sided, talk_ms, caller_name, caller_picture, callee_name, callee_picture, video, call_estimated, call_corrected, call_time_limit, unconfirmed_ms, call_media, call_id, call_hash, caller_began, callee_began, outcome_rank, caller_quality, callee_quality, team, members, caller_media_ms, callee_media_ms, call_no_media) VALUES ('00208000000000000000000000', 'zoe', 'erin', 7258118650123, '', '', '', '', 4, 0, 0, 0, true, 0, 0, 0, 0, 0, false, 0, 'Dr. Zoë Müller', 'https://example.com/zoe.png', 'Erin O''Hara', 'https://example.com/erin.png', true, false, false, false, 0, 0, '', '', false, false, 218364351183115, '', '', false, '', NULL, NULL, false);
 INSERT INTO ringfleet_history (invitation, caller, callee, ended_at, caller_device, callee_device, channel_id, group_key, outcome, local_state, local_error, reason, unanswered, sent_at, ring_ms, call_ended_at, call_reason, call_ended_by, call_one_sided, talk_ms, caller_name, caller_picture, callee_name, callee_picture, video, call_estimated, call_corrected, call_time_limit, unconfirmed_ms, call_media, call_id, call_hash, caller_began, callee_began, outcome_rank, caller_quality, callee_quality, team, members, caller_media_ms, callee_media_ms, call_no_media) VALUES ('002ga000000000000000000000', 'zoe', 'fred', 7258118660123, '', 'phone', '', '', 1, 0, 0, 0, false, 0, 0, 7258118690123, 1, 0, false, 20000, '', '', '', '', false, true, false, true, 10000, 3, '', '', false, false, 429470583726107, '', '', false, '', NULL, NULL, false);
@@ -223,18 +224,18 @@ INSERT INTO ringfleet_history (invitation, caller, callee, ended_at, caller_devi
 INSERT INTO ringfleet_history (invitation, caller, callee, ended_at, caller_device, callee_device, channel_id, group_key, outcome, local_state, local_error, reason, unanswered, sent_at, ring_ms, call_ended_at, call_reason, call_ended_by, call_one_sided, talk_ms, caller_name, caller_picture, callee_name, callee_picture, video, call_estimated, call_corrected, call_time_limit, unconfirmed_ms, call_media, call_id, call_hash, caller_began, callee_began, outcome_rank, caller_quality, callee_quality, team, members, caller_media_ms, callee_media_ms, call_no_media) VALUES ('0sleqoqn7ahk54cdge0aterh7s', 'desk', 'doctor', 7258118752123, 'phone', 'phone', 'second', '', 1, 0, 0, 0, false, 7258118749123, 0, 0, 0, 0, false, 0, 'Desk', '', 'Doc', '', false, false, false, false, 0, 0, '0kfu65bnvp00skcadi7ll94ssk', '1dfec59d4526ab8fafb372fde05bcd0f', true, false, 429470583818107, '', '', false, '7894694c8b21acf6 df298603d8da9f94', NULL, NULL, false);
 INSERT INTO ringfleet_history (invitation, caller, callee, ended_at, caller_device, callee_device, channel_id, group_key, outcome, local_state, local_error, reason, unanswered, sent_at, ring_ms, call_ended_at, call_reason, call_ended_by, call_one_sided, talk_ms, caller_name, caller_picture, callee_name, callee_picture, video, call_estimated, call_corrected, call_time_limit, unconfirmed_ms, call_media, call_id, call_hash, caller_began, callee_began, outcome_rank, caller_quality, callee_quality, team, members, caller_media_ms, callee_media_ms, call_no_media) VALUES ('0kfu65bnvp00skcadi7ll94ssk', 'patient', 'desk', 7258118752123, 'phone', 'phone', 'first', '', 1, 0, 0, 0, false, 7258118749123, 0, 0, 0, 0, false, 0, 'Pat', '', 'Desk', '', false, false, false, false, 0, 0, '0kfu65bnvp00skcadi7ll94ssk', '', false, false, 429470583818107, '', '', true, '', NULL, NULL, false);
 INSERT INTO ringfleet_logouts (user_id, device, last_login, ordered_at, user_hash) VALUES ('fred', 'phone', 4398046511104, 7258118690122, 'd0cfc2e5319b82cdc71a33873e826c93d7ee11363f8ac91c4fa3a2cfcd2286e5');
-INSERT INTO ringfleet_migrations (number, min_reader, applied_at) VALUES (1, 1, 1799158581894);
-INSERT INTO ringfleet_migrations (number, min_reader, applied_at) VALUES (2, 1, 1799158581902);
-INSERT INTO ringfleet_migrations (number, min_reader, applied_at) VALUES (3, 1, 1799158581910);
-INSERT INTO ringfleet_migrations (number, min_reader, applied_at) VALUES (4, 1, 1799158581922);
-INSERT INTO ringfleet_migrations (number, min_reader, applied_at) VALUES (5, 1, 1799158581923);
-INSERT INTO ringfleet_migrations (number, min_reader, applied_at) VALUES (6, 1, 1799158581941);
-INSERT INTO ringfleet_migrations (number, min_reader, applied_at) VALUES (7, 1, 1799158581942);
-INSERT INTO ringfleet_migrations (number, min_reader, applied_at) VALUES (8, 1, 1799158581943);
-INSERT INTO ringfleet_migrations (number, min_reader, applied_at) VALUES (9, 1, 1799158581953);
-INSERT INTO ringfleet_migrations (number, min_reader, applied_at) VALUES (10, 1, 1799158581955);
-INSERT INTO ringfleet_migrations (number, min_reader, applied_at) VALUES (11, 1, 1799158581963);
-INSERT INTO ringfleet_migrations (number, min_reader, applied_at) VALUES (12, 1, 1799158581963);
+INSERT INTO ringfleet_migrations (number, min_reader, applied_at) VALUES (1, 1, 1799161103195);
+INSERT INTO ringfleet_migrations (number, min_reader, applied_at) VALUES (2, 1, 1799161103199);
+INSERT INTO ringfleet_migrations (number, min_reader, applied_at) VALUES (3, 1, 1799161103205);
+INSERT INTO ringfleet_migrations (number, min_reader, applied_at) VALUES (4, 1, 1799161103210);
+INSERT INTO ringfleet_migrations (number, min_reader, applied_at) VALUES (5, 1, 1799161103210);
+INSERT INTO ringfleet_migrations (number, min_reader, applied_at) VALUES (6, 1, 1799161103220);
+INSERT INTO ringfleet_migrations (number, min_reader, applied_at) VALUES (7, 1, 1799161103221);
+INSERT INTO ringfleet_migrations (number, min_reader, applied_at) VALUES (8, 1, 1799161103222);
+INSERT INTO ringfleet_migrations (number, min_reader, applied_at) VALUES (9, 1, 1799161103229);
+INSERT INTO ringfleet_migrations (number, min_reader, applied_at) VALUES (10, 1, 1799161103230);
+INSERT INTO ringfleet_migrations (number, min_reader, applied_at) VALUES (11, 1, 1799161103235);
+INSERT INTO ringfleet_migrations (number, min_reader, applied_at) VALUES (12, 1, 1799161103236);
 INSERT INTO ringfleet_orders (user_id, device, invitation, logged_out, end_text, ordered_at) VALUES ('fred', 'phone', '002ga000000000000000000000', true, '余额', 7258118690122);
 INSERT INTO ringfleet_owner (id, deployment, cluster_name) VALUES (1, 'live', 'sample');
 INSERT INTO ringfleet_place_keys (key_hash, taken, counted_at, taken_at) VALUES ('822b33ad87c148a0a20a5ba7cd5ebcaa', 1, 0, 7258118400123);
@@ -243,8 +244,8 @@ INSERT INTO ringfleet_registrations (id, user_id, device, app, token, fid, sandb
 INSERT INTO ringfleet_registrations (id, user_id, device, app, token, fid, sandbox, p256dh, auth, registered_at, last_error, skip_until_at, session_hash, session_at) VALUES ('76d4955b40263f1317b2ce14e5d682d3', 'bob', 'tablet', 'android', 'sample-installation', true, false, NULL, NULL, 7258118402123, '', 0, '', 7258118402123);
 INSERT INTO ringfleet_registrations (id, user_id, device, app, token, fid, sandbox, p256dh, auth, registered_at, last_error, skip_until_at, session_hash, session_at) VALUES ('b1beab57ec2d7e08d812ee099805e082', 'bob', 'phone', 'ios', '00ff00ff', false, true, NULL, NULL, 7258118401123, 'DeviceTokenNotForTopic', 7258122000123, '', 7258118401123);
 INSERT INTO ringfleet_registrations (id, user_id, device, app, token, fid, sandbox, p256dh, auth, registered_at, last_error, skip_until_at, session_hash, session_at) VALUES ('a30a218b5b9e3fffbbb5df062fe3487e', 'olga', 'phone', 'ios', '0a0b', false, false, NULL, NULL, 7258118404123, '', 0, '5e55', 7258118404123);
-INSERT INTO ringfleet_retention (id, cluster_name, keep_ms, shorter_ms, shorter_at) VALUES (1, 'sample', 2592000000, 604800000, 7258204800123);
-INSERT INTO ringfleet_runs (cluster_name, run, seen_at) VALUES ('ours', 'a.1', 1799133382021);
+INSERT INTO ringfleet_retention (id, cluster_name, keep_ms, shorter_ms, shorter_at, began_by_default) VALUES (1, 'sample', 2592000000, 604800000, 7258204800123, false);
+INSERT INTO ringfleet_runs (cluster_name, run, seen_at) VALUES ('ours', 'a.1', 1799135903299);
 INSERT INTO ringfleet_seen (user_hash, until_at) VALUES ('7cbccb0c4caadf9fcdb51ee457a828cc72a45879831b5b978ae2e2cefc449705', 7258118650123);
 INSERT INTO ringfleet_stays (call_id, call_hash, user_hash, stay, ended_at, talk_ms, reason, by_backend, was_last, time_limit, estimated, corrected, unconfirmed_ms, media, quality, met, media_ms, no_media) VALUES ('0030c000000000000000000000', '621a067d00d8d16814115a1234c18d1f', '254ac4523be56a1a724c4cd50437cfe343f0b4403d1c5a4def8ee8ce3259b9ad', 1, 7258118750123, 40000, 0, true, false, false, true, false, 0, 0, '', '', NULL, false);
 INSERT INTO ringfleet_stays (call_id, call_hash, user_hash, stay, ended_at, talk_ms, reason, by_backend, was_last, time_limit, estimated, corrected, unconfirmed_ms, media, quality, met, media_ms, no_media) VALUES ('0030c000000000000000000000', '621a067d00d8d16814115a1234c18d1f', 'bb472edb86809a761936d90c70aeb4346618aa71da7a00c16e334863499108fd', 2, 7258118751123, 30000, 0, true, false, false, true, true, 5000, 1, 'COgHEIQHGGQgUCgBQB5ICVC8BQ', '', 20000, true);

@@ -2,7 +2,7 @@ package flagset
 
 // DidYouMean returns a question that suggests the most similar known name, or "" if no name is similar.
 func DidYouMean(name string, known []string) string {
-	best, least := "", max(len(name)/3, 2)+1
+	best, least := "", max(len(name)/4, 2)+1
 	for _, k := range known {
 		if d := distance(name, k); d < least {
 			best, least = k, d

@@ -19,8 +19,10 @@ func production(t *testing.T, args ...string) []string {
 
 // TestTheCommandHasTheDefaultsOfConfig compares all numbers and durations, so it covers those that are added later.
 func TestTheCommandHasTheDefaultsOfConfig(t *testing.T) {
-	s, err := parse([]string{"--may-invite-url", "http://127.0.0.1:1", "--may-invite-secret-file",
-		writeFile(t, "secret", "whsec_"+gossipKey('k', 32))}, nil)
+	s, err := parse([]string{
+		"--may-invite-url", "http://127.0.0.1:1", "--may-invite-secret-file",
+		writeFile(t, "secret", "whsec_"+gossipKey('k', 32)),
+	}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

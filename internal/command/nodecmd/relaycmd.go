@@ -123,7 +123,8 @@ func (s *settings) relayAdmin(ctx context.Context) (admin observe.Admin, err err
 		registry.MustRegister(observe.CertificateExpiry("relay", cert.NotAfter))
 		registry.MustRegister(observe.CertificateStart("relay", cert.NotBefore))
 	}
-	admin = observe.Admin{Gatherer: registry, OpenMetrics: s.node.AdminOpenMetrics, NoPage: true, Insecure: s.node.InsecureAdmin}
+	admin = observe.Admin{Gatherer: registry, OpenMetrics: s.node.AdminOpenMetrics, NoPage: true}
+	admin.Insecure = s.node.InsecureAdmin
 	admin.Ready = func() error {
 		if ctx.Err() != nil {
 			return errors.New("draining")

@@ -70,7 +70,7 @@ func (s *storeSettings) register(f *flag.FlagSet, node *ringfleet.Config) {
 			"cluster with auth jwt must choose", off, auto)
 	f.Var((*retentionValue)(&node.HistoryRetention), "history-retention",
 		"`duration` for which the store keeps the history of calls, such as 30d or 1y (m is minutes); 0: no history; "+
-			"auto: 30d, but a store that was used with another retention keeps all its records")
+			"auto: 30d for a new history, while a history that has begun with a chosen retention keeps all its records")
 	f.StringVar(&node.HistoryConfirm, "history-confirm", "",
 		"comma-separated `changes` from the node's warnings, to apply a lower history-retention, events-age or "+
 			"events-backlog at once, or to take over the store or a spool file of another cluster or deployment")

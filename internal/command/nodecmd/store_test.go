@@ -32,7 +32,7 @@ func TestStoreSettings(t *testing.T) {
 		}
 	}
 	for args, want := range map[string]string{
-		"--store off --history-retention 1h":                                "history-retention is set, but store is not",
+		"--store off --history-retention 1h":                                "history-retention is set, but the node has no store",
 		"--history-retention 30s":                                           "history-retention is 30s",
 		"--store mysql://user:hunter2@127.0.0.1/db":                         "store: want postgres://",
 		"--store postgres://user:hunter2%@127.0.0.1/db":                     "malformed URL",

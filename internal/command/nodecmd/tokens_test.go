@@ -80,7 +80,15 @@ func TestKeyRotation(t *testing.T) {
 		}
 	}
 	give(filed)
-	p := startWithTokens(t, "--token-public-keys-file", path, "--token-jwks-url", issuer.URL+"/keys", "--token-issuer", "us")
+	p := startWithTokens(
+		t,
+		"--token-public-keys-file",
+		path,
+		"--token-jwks-url",
+		issuer.URL+"/keys",
+		"--token-issuer",
+		"us",
+	)
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Second)
 	defer cancel()
 	login := func(k pair, want error) {

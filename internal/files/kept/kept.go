@@ -27,7 +27,7 @@ func create(path, value string) error {
 	if err != nil {
 		return &fs.PathError{Op: "create", Path: path, Err: errors.Unwrap(err)}
 	}
-	defer os.Remove(file.Name())
+	defer func() { _ = os.Remove(file.Name()) }() // a draft that stays has no effect
 	_, err = file.WriteString(value + "\n")
 	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
 		return err

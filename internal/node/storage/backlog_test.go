@@ -110,7 +110,8 @@ func (o *outage) start() {
 	o.storage = storage.New(storage.Config{
 		Store: c.Store, Retention: c.HistoryRetention, WallClock: c.WallClock,
 		Logger: slog.New(slog.NewTextHandler(&o.log, nil)),
-		Events: c.Events, Cluster: "c", Confirm: saved.Confirmations(c.HistoryConfirm), SpoolDir: filepath.Dir(c.Store.Name()),
+		Events: c.Events, Cluster: "c", Confirm: saved.Confirmations(c.HistoryConfirm),
+		SpoolDir: filepath.Dir(c.Store.Name()),
 	})
 	o.storage.Start()
 	var err error

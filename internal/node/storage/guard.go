@@ -23,8 +23,8 @@ func (s *Storage) warnWithoutOwner() {
 		return
 	}
 	c.Logger.Warn("store has no owner: another deployment could use it by mistake", "store", c.Store.Name(),
-		"hint", "a confirmation locks out all nodes without this --deployment-id, even if they are production; "+
-			"if the database is this deployment's own and all its nodes have the id, add "+
+		"hint", "a confirmation locks out all nodes without this node's deployment id, even if they are production; "+
+			"if the database is this deployment's own, start once with "+
 			saved.Argument(c.owner().TakeoverFrom(saved.Owner{})))
 }
 
@@ -106,7 +106,8 @@ func (s *Storage) settleRetention(ctx context.Context) (now time.Time, keep time
 	if err != nil {
 		return now, 0, err
 	}
-	keepsAll := c.DefaultRetention && stored != store.Retention{Cluster: c.Cluster, Keep: c.Retention}
+	untouched := store.Retention{Cluster: c.Cluster, Keep: c.Retention, BeganByDefault: true}
+	keepsAll := c.DefaultRetention && stored != untouched
 	s.keepsAll.Store(keepsAll)
 	if keepsAll {
 		s.unconfirmed.Store(lowered)
@@ -133,7 +134,7 @@ func (s *Storage) settleRetention(ctx context.Context) (now time.Time, keep time
 	return now, keep, nil
 }
 
-// keepAll is for a node with the default retention whose store remembers another retention, or has records and no
+// keepAll is for a node with the default retention whose store remembers a chosen retention, or has records and no
 // retention. A default must delete no record that an operator has chosen to keep.
 func (s *Storage) keepAll(stored store.Retention) {
 	const forever = 100 * 365 * 24 * time.Hour
@@ -142,5 +143,6 @@ func (s *Storage) keepAll(stored store.Retention) {
 	if stored.Keep != 0 {
 		hint += "; the store was last used with " + days.Format(stored.Keep)
 	}
-	s.config.Logger.Warn("history retention is not set: no record is deleted", "store", s.config.Store.Name(), "hint", hint)
+	s.config.Logger.Warn("history retention is not set: no record is deleted",
+		"store", s.config.Store.Name(), "hint", hint)
 }

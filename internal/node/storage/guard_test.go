@@ -115,7 +115,7 @@ func TestAStoreWithoutAnOwnerGetsAWarning(t *testing.T) {
 		addMissed(t, testdb.Open(t, path), "carol", 0) // a store that no node has claimed
 		log, _ := runDeployment(t, path, "", "live", nil)
 		wantLogged(t, log, "--history-confirm none:owner=ringfleet/live")
-		wantLogged(t, log, "locks out all nodes without this --deployment-id")
+		wantLogged(t, log, "locks out all nodes without this node's deployment id")
 		log, _ = runDeployment(t, path, "staging", "test", nil)
 		wantLogged(t, log, "store refused")
 		wantLogged(t, log, "its history belongs to the cluster ringfleet")

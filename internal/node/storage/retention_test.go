@@ -91,14 +91,15 @@ func TestTheDefaultRetentionAppliesOnlyToANewHistory(t *testing.T) {
 	}{
 		"a new store":  {func(t *testing.T, s *store.Store) { runForAMinute(t, s, 0) }, 1},
 		"a year":       {func(t *testing.T, s *store.Store) { runForAMinute(t, s, 365*day) }, 3},
+		"30 days":      {func(t *testing.T, s *store.Store) { runForAMinute(t, s, 30*day) }, 3},
 		"a week":       {func(t *testing.T, s *store.Store) { runForAMinute(t, s, 7*day) }, 3},
 		"no retention": {func(*testing.T, *store.Store) {}, 3},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			s := testdb.SQLite(t)
 			c.earlier(t, s)
-			for _, age := range []time.Duration{20, 40, 400} {
-				addMissed(t, s, invitation.User(fmt.Sprint("caller-", age)), age*day)
+			for _, age := range []time.Duration{20 * day, 40 * day, 400 * day} {
+				addMissed(t, s, invitation.User(fmt.Sprint("caller-", age)), age)
 			}
 			runForAMinute(t, s, 0)
 			pass(2 * day)

@@ -57,8 +57,8 @@ func (s *Storage) whereRecordsWait() string {
 // Warnings returns sentences about records that do not reach the history or never leave it, apart from those in [Status.Error].
 func (s *Storage) Warnings() (warnings []string) {
 	if s.keepsAll.Load() {
-		warnings = append(warnings, "This node deletes no records, because its store has another retention than the "+
-			"default: set --history-retention.")
+		warnings = append(warnings, "This node deletes no records, because the default retention applies only to a new "+
+			"history: set --history-retention.")
 	}
 	if s.spool == nil {
 		return warnings

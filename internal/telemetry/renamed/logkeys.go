@@ -7,7 +7,6 @@ import (
 
 // oldLogKeys maps the new keys of log lines to the old ones.
 var oldLogKeys = map[string]string{
-	"hint":             "instead",
 	"visible_members":  "sees",
 	"expected_members": "of",
 	"elapsed":          "waited",

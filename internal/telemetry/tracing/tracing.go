@@ -334,7 +334,12 @@ type counting struct {
 func (c counting) ExportSpans(ctx context.Context, spans []sdk.ReadOnlySpan) error {
 	if err := c.SpanExporter.ExportSpans(ctx, spans); err != nil {
 		c.t.failed.Add(uint64(len(spans)))
-		c.t.log.Log(slog.LevelWarn, "export", "traces could not be exported, and are lost", slog.String("error", causeOf(err)))
+		c.t.log.Log(
+			slog.LevelWarn,
+			"export",
+			"traces could not be exported, and are lost",
+			slog.String("error", causeOf(err)),
+		)
 		return nil // it is logged here; the SDK would write it to the standard error
 	}
 	c.t.exported.Add(uint64(len(spans)))

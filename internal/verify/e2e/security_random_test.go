@@ -170,7 +170,13 @@ func TestChaos(t *testing.T) {
 }
 
 func chaos(t *testing.T, seed uint64, policy session.Policy) {
-	node := testnode.Start(t, ringfleet.Config{SingleDevice: policy == session.Single, UserLimits: invitation.Limits{SendRate: 1000, SendBurst: 1000}})
+	node := testnode.Start(
+		t,
+		ringfleet.Config{
+			SingleDevice: policy == session.Single,
+			UserLimits:   invitation.Limits{SendRate: 1000, SendBurst: 1000},
+		},
+	)
 	b := &eventBook{
 		t: t, byID: map[invitation.ID]*toldSides{}, open: map[any]*toldEvents{}, hist: map[invitation.ID][]string{},
 		sessions: map[string][]string{},

@@ -70,7 +70,8 @@ func newSite(t *testing.T, way string, args ...string) *site {
 	config := fleet.Config{Binary: built(t).Path("node"), Args: append([]string{
 		"--insecure-cluster", "--insecure-admin", "--trusted-proxies", balancerIP,
 		"--auth", "jwt", "--token-secret-file", s.file(t, "token-secret", siteSecret),
-		"--store", "off", "--ticket-keys-file", s.file(t, "ticket-keys", base64.StdEncoding.EncodeToString([]byte(siteSecret[:16]))),
+		"--store", "off",
+		"--ticket-keys-file", s.file(t, "ticket-keys", base64.StdEncoding.EncodeToString([]byte(siteSecret[:16]))),
 		"--api-address", ":9190", "--api-tokens-file", s.file(t, "api-tokens", "test * "+siteSecret), "--api-rate", "10000",
 		"--webhook-url", s.ends.serve(t), "--webhook-events", "ended,callee_offline",
 		"--webhook-secret-file", s.file(t, "webhook-secret", "whsec_"+base64.StdEncoding.EncodeToString([]byte(siteSecret))),
