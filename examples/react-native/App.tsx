@@ -9,10 +9,13 @@ const screen = { flex: 1, justifyContent: "center", gap: 8, padding: 48 } as con
 export function App(): ReactElement {
   const { call, muted, speaker, localVideo, remoteVideo } = useSyncExternalStore(phone.subscribe, phone.getState);
   if (!call) return <Dialer />;
+  // The other side can add users, who then get the camera and the microphone, so the screen names all members.
+  const members = call.members.filter((member) => member.state !== "left");
+  const names = members.map((member) => member.name || member.user).join(", ") || call.peerName || call.peer;
   return (
     <View style={screen}>
       <Text>
-        {call.peerName || call.peer}: {call.peerHeld ? "on hold" : call.state === "active" ? call.media : call.state}
+        {names}: {call.peerHeld ? "on hold" : call.state === "active" ? call.media : call.state}
       </Text>
       {call.members.some((member) => member.muted) && <Text>The other side is muted</Text>}
       {call.qualityReason && <Text>Poor sound: {call.qualityReason}</Text>}

@@ -7,6 +7,14 @@ class CallView extends StatelessWidget {
 
   final Talk talk;
 
+  /// The other side can add users, who then get the camera and the microphone, so the screen names all members.
+  String get _names {
+    final call = talk.call;
+    final members = call.members.where((member) => member.state != MemberState.left);
+    if (members.isEmpty) return call.peerName.isEmpty ? call.peer : call.peerName;
+    return members.map((member) => member.name.isEmpty ? member.user : member.name).join(', ');
+  }
+
   @override
   Widget build(BuildContext context) {
     final call = talk.call;
@@ -22,7 +30,7 @@ class CallView extends StatelessWidget {
     };
     return Column(
       children: [
-        Text(call.peerName.isEmpty ? call.peer : call.peerName),
+        Text(_names),
         Text(active ? (call.media ?? CallMedia.connecting).name : call.state.name),
         if (call.peerHeld) const Text('You are on hold'),
         if (call.members.any((member) => member.muted)) const Text('The other side is muted'),

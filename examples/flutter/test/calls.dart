@@ -80,6 +80,17 @@ void callScenarios() {
     await bob.shows('Poor sound: incomingLoss');
   });
 
+  scenario('the screen names a user whom the peer adds, until that user leaves', on: TargetPlatform.iOS, (bob) async {
+    final (call, _) = await bob.inCall();
+    final carol = await bob.user('Carol');
+    carol.incomingCalls.listen((added) => added.accept().ignore());
+    await until(() => call.canAdd);
+    await call.add(carol.user);
+    await bob.shows('Alice, Carol');
+    await carol.calls.single.hangUp();
+    await bob.shows('Alice');
+  });
+
   scenario('a shared screen stays visible while the camera is off', on: TargetPlatform.iOS, (bob) async {
     final (call, _) = await bob.inCall(video: true);
     await until(() => bob.app.find<RTCVideoView>().length == 2);

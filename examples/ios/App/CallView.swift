@@ -8,9 +8,16 @@ struct CallView: View {
     @ObservedObject var phone: CallKitPhone
     @ObservedObject var media: CallMedia
 
+    /// The other side can add users, who then get the camera and the microphone, so the screen names all members.
+    private var names: String {
+        let members = call.members.filter { $0.state != .left }
+        if members.isEmpty { return call.peerName ?? call.peer }
+        return members.map { $0.name ?? $0.user }.joined(separator: ", ")
+    }
+
     var body: some View {
         let progress = call.state == .active ? call.media?.rawValue : nil
-        Text("\(call.peerName ?? call.peer): \(call.isPeerHeld ? "on hold" : progress ?? call.state.rawValue)")
+        Text("\(names): \(call.isPeerHeld ? "on hold" : progress ?? call.state.rawValue)")
         ForEach(call.members) { member in
             if member.isMuted { Text("\(member.name ?? member.user) is muted") }
             if member.microphone != .ok { Text("\(member.name ?? member.user) has no microphone") }

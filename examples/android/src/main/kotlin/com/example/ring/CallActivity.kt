@@ -7,6 +7,7 @@ import android.os.Bundle
 import android.widget.LinearLayout
 import android.widget.TextView
 import com.ringfleet.Call
+import com.ringfleet.MemberState
 import com.ringfleet.MicrophoneState
 import com.ringfleet.QualityReason
 import com.ringfleet.Subscription
@@ -43,13 +44,19 @@ class CallActivity : Activity() {
     private fun update() {
         val shown = ringApp.phone?.telecom?.calls?.lastOrNull() ?: return finish()
         val call = shown.call
-        status.text = listOfNotNull(shown.name, call.state.value, call.media, "held".takeIf { call.isPeerHeld })
+        status.text = listOfNotNull(namesOf(shown), call.state.value, call.media, "held".takeIf { call.isPeerHeld })
             .plus(noticesOf(call))
             .joinToString()
         showMedia(ringApp.phone?.media?.get(shown), call.isVideo)
         controls.removeAllViews()
         buttonsOf(shown).forEach(controls::addView)
     }
+
+    /** The other side can add users, who then get the camera and the microphone, so the screen names all members. */
+    private fun namesOf(shown: TelecomCall) = shown.call.members.value
+        .filter { it.state != MemberState.LEFT }
+        .joinToString { it.name.ifEmpty { it.user } }
+        .ifEmpty { shown.name }
 
     private fun noticesOf(call: Call) = buildList {
         for (member in call.members.value) {

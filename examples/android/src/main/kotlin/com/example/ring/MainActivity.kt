@@ -17,6 +17,9 @@ import kotlinx.coroutines.asCoroutineDispatcher
 import kotlinx.coroutines.launch
 import kotlinx.coroutines.withTimeoutOrNull
 
+/** How long a tap waits for the login. */
+private const val LOGIN_MS = 10_000L
+
 /** Android ignores the permissions that its version does not know. */
 private val permissions = arrayOf(
     Manifest.permission.RECORD_AUDIO,
@@ -51,7 +54,14 @@ class MainActivity : Activity() {
     /** The first sign-in is tried before it is stored, so that the user can correct it. */
     private suspend fun signIn(node: String, user: String, token: String) {
         ringApp.phone?.awaitSignOut()
-        if (ringApp.phone == null) Client(node, user) { token.ifEmpty { null } }.apply { login() }.logout()
+        if (ringApp.phone == null) {
+            val client = Client(node, user) { token.ifEmpty { null } }
+            try {
+                withTimeoutOrNull(LOGIN_MS) { client.login() } ?: return toast("No connection")
+            } finally {
+                client.logout() // also ends the attempts of a login that has not succeeded
+            }
+        }
         ringApp.account.save(node, user, token)
         ringApp.startPhone()
         recreate()
@@ -66,7 +76,7 @@ class MainActivity : Activity() {
 
     private suspend fun dial(phone: Phone, callee: String, video: Boolean) {
         // The login keeps trying, but a call must not begin long after the tap.
-        withTimeoutOrNull(10_000) { phone.client.login() } ?: return toast("No connection")
+        withTimeoutOrNull(LOGIN_MS) { phone.client.login() } ?: return toast("No connection")
         phone.call(callee, video)
         startActivity(Intent(this, CallActivity::class.java))
     }

@@ -116,6 +116,17 @@ class TalkingTest : PhoneTest() {
     }
 
     @Test
+    fun `the screen names a user whom the peer adds`() {
+        push()
+        ring()
+        answer()
+        login("carol").incoming.subscribe { it.accept() }
+        device.until("the group") { theirs.canAdd }
+        theirs.addAsync("carol")
+        awaitText("Dr. carol")
+    }
+
+    @Test
     fun `a joined call stays muted, and begins without the camera`() {
         val laptop = login("bob")
         laptop.incoming.subscribe {
@@ -288,6 +299,17 @@ class TalkingTest : PhoneTest() {
         device.until("the end of the ringback") { hardware.tone == null }
         device.tap("Hang up")
         awaitIdle()
+    }
+
+    @Test
+    fun `a sign-in that reaches no node gives up`() = Relay(node.url).use { relay ->
+        relay.isDown = true
+        device.open(Intent(device.app, MainActivity::class.java))
+        device.view("Node").text = relay.url
+        device.view("Your user").text = "bob"
+        device.tap("Sign in")
+        device.until("the toast") { ShadowToast.getTextOfLatestToast() == "No connection" }
+        assertFalse(device.app.account.isSignedIn)
     }
 
     @Test
