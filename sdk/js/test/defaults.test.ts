@@ -117,4 +117,8 @@ test("signToken writes the session, and rejects one that a node would not use", 
   assert.deepEqual([claims.sid, claims.aud], ["sign-in 7", "ringfleet"]);
   for (const wrong of [{ sid: "7" }, { session: 7 }, { session: "" }, { session: "x".repeat(1000) }])
     await assert.rejects(signToken("alice", { secret, ...(wrong as object) }), { code: "INVALID_ARGUMENT" });
+  await assert.rejects(signToken("alice", { secret, ...({ session: null } as object) }), {
+    code: "INVALID_ARGUMENT",
+    message: /pass the id of the sign-in as a string, or leave it out$/,
+  });
 });

@@ -64,6 +64,9 @@ export async function signToken(user: string, options: TokenOptions): Promise<st
   const { expireMs = 3_600_000, audience = "ringfleet", issuer, keyId, session } = options;
   rejectUnknownOptions("signToken", options, optionNames);
   checkId("user", user);
+  // The advice of checkText, JSON.stringify, would give all sign-ins without an id the same id "null".
+  if (session !== undefined && typeof session !== "string")
+    throw invalid("session must be a string: pass the id of the sign-in as a string, or leave it out");
   if (session !== undefined) checkText("session", session, maxSession);
   if (session === "") throw invalid("session must not be empty: leave it out if the user has no session");
   if (!Number.isFinite(expireMs) || expireMs < 1000) throw invalid("expireMs must be a number of at least 1000");
