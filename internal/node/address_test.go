@@ -44,7 +44,13 @@ func TestAddressErrorsNameTheirCause(t *testing.T) {
 		"ws://" + other:                  "not a node's address for clients",
 	} {
 		carrier := &client.WebSocket{URLs: []string{address}, NetDial: dialOwn}
-		c, err := client.Dial(t.Context(), carrier, client.Options{User: "alice"})
+		ctx, giveUp := context.WithCancel(t.Context())
+		c, err := client.Dial(ctx, carrier, client.Options{User: "alice", OnEvent: func(e client.Event) {
+			if e.Kind == client.LoginAttemptFailed {
+				giveUp()
+			}
+		}})
+		giveUp()
 		if err == nil {
 			_ = c.Close()
 		}

@@ -91,7 +91,7 @@ func startCluster(t *testing.T, config fleet.Config, names ...string) *testClust
 			t.Fatal(err)
 		}
 	}
-	b := &testCluster{t, newFleet(t, config)}
+	b := &testCluster{t, newLoadedFleet(t, config)}
 	for _, name := range names {
 		b.add(name)
 	}

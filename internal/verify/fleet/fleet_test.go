@@ -33,13 +33,19 @@ func within(t testing.TB, d time.Duration) context.Context {
 // newFleet returns a fleet that is closed when the test ends.
 func newFleet(t testing.TB, config fleet.Config) *fleet.Fleet {
 	t.Helper()
-	config.Args = append([]string{"--pair-rate", "0"}, config.Args...) // the load generator repeats its pairs
 	f, err := fleet.New(config)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(f.Close)
 	return f
+}
+
+// newLoadedFleet is newFleet for real nodes whose users call each other again and again.
+func newLoadedFleet(t testing.TB, config fleet.Config) *fleet.Fleet {
+	t.Helper()
+	config.Args = append([]string{"--pair-rate", "0"}, config.Args...)
+	return newFleet(t, config)
 }
 
 func add(t testing.TB, f *fleet.Fleet, name string, args ...string) *fleet.Node {

@@ -44,7 +44,7 @@ func startPushSite(t *testing.T) *pushSite {
 	if err := os.WriteFile(key, base64.StdEncoding.AppendEncode(nil, make([]byte, 32)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	s := &pushSite{&testCluster{t, newFleet(t, fleet.Config{Binary: binaries.Path("node"), Args: []string{
+	s := &pushSite{&testCluster{t, newLoadedFleet(t, fleet.Config{Binary: binaries.Path("node"), Args: []string{
 		"--push-apps-file", mock.AppsFile(), "--store", database.URL(), "--api-address", "127.0.0.1:0",
 		"--links-url", phonesURL, "--links-key-file", key, "--no-response", "2m", "--expire", "2m",
 	}})}, within(t, 3*time.Minute), mock, database}

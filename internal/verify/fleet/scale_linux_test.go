@@ -174,7 +174,7 @@ func BenchmarkIdleSockets(b *testing.B) {
 			if transport == "TLS" {
 				config.Args, url = serveTLS(b, key), func(n *fleet.Node) string { return secureURL(b, n) }
 			}
-			f := newFleet(b, config)
+			f := newLoadedFleet(b, config)
 			args := []string{
 				"--workers", strconv.Itoa(nodes), "--users", strconv.Itoa(users), "--connect-rate", "1000", "--rate", "0.01",
 				"--duration", "1h", "--allow-reconnects",

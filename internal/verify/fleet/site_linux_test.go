@@ -82,7 +82,7 @@ func newSite(t *testing.T, way string, args ...string) *site {
 			t.Fatal(err)
 		}
 	}
-	s.testCluster = &testCluster{t, newFleet(t, config)}
+	s.testCluster = &testCluster{t, newLoadedFleet(t, config)}
 	for i, name := range numbered("node-", 3) {
 		ip := fmt.Sprint("10.0.0.", i+1)
 		s.hosts[name] = s.addHost(ip)
