@@ -59,8 +59,8 @@ func testUpgradeAndBack(t *testing.T, from installation, full bool) {
 	u.addAll(older, numbered("node-", 3))
 	u.addState()
 	u.startLongCall()
-	u.startGroups()
 	u.prepare(from)
+	u.startGroups()
 	_, key := signingKeyPEM(t)
 	// The long calls ring through a restart. No call has a short timer, which a busy machine would make late.
 	l := startLoad(t, u.Nodes(), "--users", pick(full, "600", "100"), "--rate", pick(full, "200", "15"),
