@@ -44,10 +44,11 @@ const callsOf = (page: Page, count: number) =>
 
 test("a desk transfers a patient at once and after asking, and the patient calls back from the log", async (t) => {
   const folder = mkdtempSync(join(tmpdir(), "ringfleet-transfer-"));
-  const history = ["--store", join(folder, "store.db"), "--history-retention", "1h"];
+  // The desk rings the doctor more often than a person would in a minute.
+  const settings = ["--store", join(folder, "store.db"), "--pair-rate", "0"];
   const [browser, node, site] = await Promise.all([
     launchChromium({ camera: true }),
-    TestNode.start("--grace", "5m", "--accept-window", "5m", "--expire", "10m", "--no-response", "5m", ...history),
+    TestNode.start("--grace", "5m", "--accept-window", "5m", "--expire", "10m", "--no-response", "5m", ...settings),
     startSite(new Map()),
   ]);
   t.after(async () => {

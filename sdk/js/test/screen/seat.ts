@@ -81,7 +81,7 @@ export async function takeSeat({ url, name, client: login, ownScreen, pitches }:
     }
   };
 
-  const client = new ringfleet.Client(url, { ...login, name });
+  const client = new ringfleet.Client(url, { ...login, name, ...(ownScreen && { groups: true }) });
   const root = ownScreen ? document.body.appendChild(document.createElement("div")) : element.shadowRoot!;
   const shown = <E extends HTMLElement>(selector: string, parent: ParentNode = root) =>
     Array.from(parent.querySelectorAll<E>(selector)).filter((each) => each.checkVisibility());
