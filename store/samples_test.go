@@ -380,7 +380,7 @@ func checkUnsent(t *testing.T, s *store.Store) {
 // fillGuards writes the owner, the bounds and the turn that are in the samples from format 9 on.
 func fillGuards(t *testing.T, s *store.Store) {
 	t.Helper()
-	s.UseAs(saved.Claim{Owner: saved.Owner{ID: "live", Cluster: "sample"}})
+	s.UseAs(saved.Claim{Owner: saved.Owner{ID: "live", Cluster: "sample"}, Confirmed: "none:owner=sample/live"})
 	requestBounds(t, s, sampleTime(0), 500, 3*day)
 	requestBounds(t, s, sampleTime(0), 50, day)
 	takesTurn(t, s, 0, "a.1")

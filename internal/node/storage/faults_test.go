@@ -20,6 +20,7 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/saved"
 	"github.com/ringfleet/ringfleet/internal/verify/pushmock"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
@@ -55,6 +56,14 @@ func addMissed(t *testing.T, s *store.Store, caller invitation.User, age time.Du
 	}}))
 }
 
+// openOwned opens a database as a development node does. Such a node then accepts the rows that the test has written.
+func openOwned(t *testing.T, url string) *store.Store {
+	t.Helper()
+	s := testdb.Open(t, url)
+	s.UseAs(saved.Claim{Owner: saved.Owner{ID: "development", Cluster: "ringfleet"}})
+	return s
+}
+
 // configWithPhone returns a configuration with push, and a store in which bob has a phone.
 func configWithPhone(t *testing.T) ringfleet.Config {
 	config, mock := configWith(testdb.SQLite(t)), pushmock.Start(t)
@@ -69,7 +78,7 @@ func configWithPhone(t *testing.T) ringfleet.Config {
 func TestStandbyIsDownButReadable(t *testing.T) {
 	t.Parallel()
 	primary := testdb.StartPostgres(t)
-	addMissed(t, testdb.Open(t, primary.URL()), "carol", 0)
+	addMissed(t, openOwned(t, primary.URL()), "carol", 0)
 	standby := primary.StartStandby(t)
 	name := testdb.StartRelay(t, standby.Address())
 	config := configWith(testdb.Open(t, testdb.URLAt(name.Address())))
@@ -169,7 +178,7 @@ func TestErasedUserLeavesAllMemories(t *testing.T) {
 func TestLongErasure(t *testing.T) {
 	t.Parallel()
 	server := testdb.StartPostgres(t)
-	s := testdb.Open(t, server.URL())
+	s := openOwned(t, server.URL())
 	addMissed(t, s, "carol", 0)
 	db, err := sql.Open("pgx", server.URL())
 	must(t, err)

@@ -362,7 +362,7 @@ func TestUnsavedChangesOfAnotherNode(t *testing.T) {
 func TestStoppedPostgreSQL(t *testing.T) {
 	t.Parallel()
 	server := testdb.StartPostgres(t)
-	testOutage(t, testdb.Open(t, server.URL()), server.Stop, server.Start)
+	testOutage(t, openOwned(t, server.URL()), server.Stop, server.Start)
 }
 
 // testOutage starts a node while the database is down. Everything but the history works, and the history catches up.
