@@ -40,7 +40,7 @@ func (c Config) checkClusterAccess() error {
 	}
 	var m mistakes
 	if cluster.gossipsOnSockets() && len(cluster.GossipKeys) == 0 {
-		// On loopback a development node could join, in which anybody logs in as any user.
+		// Production needs keys even on loopback, because a development node could join and call as any user.
 		m.want(!c.isProduction() && !isExposed(cluster.GossipAddress),
 			"Cluster.GossipAddress %q has no keys, so anyone who reaches it can join: give all nodes the same "+
 				"Cluster.GossipKeys (a key: openssl rand -base64 32), or, on a network of their own, set Cluster.Insecure",

@@ -21,7 +21,7 @@ const loginPatience = 15 * time.Second
 // each new cause with [slog.Default] instead. Logout and Close stop the attempts.
 //
 // Login tries until ctx is done, and the error then also wraps the last failure. If ctx has no deadline, Login also
-// returns the first failure after 15 s in which no node has answered, so that a program with a wrong URL ends. If a
+// gives up when an attempt fails after 15 s without an answer, so that a program with a wrong URL ends. If a
 // node rejects the login for good, Login returns at once with an error that wraps an [invitation.End], such as
 // EndUnauthorized.
 func (c *Client) Login(ctx context.Context) error { return c.login(ctx, nil) }

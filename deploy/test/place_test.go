@@ -24,7 +24,7 @@ var ofThePlace = regexp.MustCompile(`^(` + strings.Join([]string{
 	`store`, `spool-dir`, `acme-folder`, `deployment-id`,
 	// Sizes.
 	`max-connections`,
-	// What collects the logs, and whether the network protects the operator address.
+	// These depend on the collector of logs, and on whether the network protects the operator address.
 	`log-format`, `admin-open-metrics`, `insecure-admin`,
 }, "|") + `)$`)
 

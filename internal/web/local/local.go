@@ -1,4 +1,4 @@
-// Package local keeps the handlers that need no token to the programs of this machine.
+// Package local restricts a handler that needs no token to the programs of this machine.
 package local
 
 import (

@@ -106,7 +106,7 @@ public final class Client: Sendable {
         core.run { _ = core.session.login() }
     }
 
-    /// Turns on those of the options `groups` and `joinable` that the app has not set.
+    /// Turns on the options `groups` and `joinable`, unless the app has set them.
     package func handleGroups() {
         core.run { core.phone.handlesGroups = true }
     }

@@ -1,6 +1,6 @@
 import Foundation
 
-/// What the client knows of the program that it runs in.
+/// Describes the program that the client runs in.
 enum Program {
     /// Whether it is an app or an app's extension, and not a program for the command line or a server.
     static let isApp = ["app", "appex"].contains(Bundle.main.bundleURL.pathExtension)
