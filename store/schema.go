@@ -348,7 +348,7 @@ var migrations = []migration{{
 		// registration without changing these columns.
 		`ALTER TABLE ringfleet_registrations ADD COLUMN session_hash TEXT NOT NULL DEFAULT ''`,
 		`ALTER TABLE ringfleet_registrations ADD COLUMN session_at BIGINT NOT NULL DEFAULT 0`,
-		`ALTER TABLE ringfleet_retention ADD COLUMN began_by_default BOOLEAN NOT NULL DEFAULT FALSE`,
+		`ALTER TABLE ringfleet_retention ADD COLUMN {unless present} began_by_default BOOLEAN NOT NULL DEFAULT FALSE`,
 	},
 }}
 
