@@ -225,10 +225,6 @@ linters:
       # The answer to an upgrade has no body, and everything else a test opens ends with its server.
       - linters: [bodyclose]
         path: _test\.go$
-      # Programs that were written against an older version use what is deprecated by now.
-      - linters: [staticcheck]
-        path: ^internal/node/embed_test\.go
-        text: SA1019
       # A test names what it asserts; a doc comment on it would say that again.
       - linters: [revive]
         path: _test\.go$

@@ -34,15 +34,5 @@ var (
 // retry.
 var ErrStatusUnknown = apiserver.ErrStatusUnknown
 
-// Other names of the same errors.
-var (
-	// Deprecated: use ErrNotClustered.
-	ErrAlone = ErrNotClustered
-	// Deprecated: use ErrLastNode.
-	ErrLast = ErrLastNode
-	// Deprecated: use ErrStatusUnknown.
-	ErrStandingUnknown = ErrStatusUnknown
-)
-
 // errNoGossip is the error of [Node.SetGossipKeys] for a node without gossip.
 var errNoGossip = errors.New("ringfleet: the node does not gossip")

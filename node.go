@@ -106,16 +106,6 @@ func (n *Node) Done() <-chan struct{} { return n.node.Done() }
 // [ErrStopping].
 func (n *Node) Err() error { return n.node.Err() }
 
-// Failed returns a channel that is closed when the node cannot continue. Shutdown does not close it.
-//
-// Deprecated: use Done.
-func (n *Node) Failed() <-chan struct{} { return n.node.Failed() }
-
-// Failure returns the reason why the node cannot continue, or nil.
-//
-// Deprecated: use Err.
-func (n *Node) Failure() error { return n.node.Failure() }
-
 // Reload reads the files of tokens and certificates at once, instead of soon after a change, and returns their errors.
 // For a file with an error the previous content stays in use.
 func (n *Node) Reload() error { return n.node.Reload() }
@@ -193,13 +183,6 @@ func (n *Node) InvitationStatus(ctx context.Context, id invitation.ID) (events.V
 	return n.node.InvitationStatus(ctx, id)
 }
 
-// Standing is [Node.InvitationStatus].
-//
-// Deprecated: use InvitationStatus.
-func (n *Node) Standing(ctx context.Context, id invitation.ID) (events.Validity, error) {
-	return n.InvitationStatus(ctx, id)
-}
-
 // Sinks returns the state of each sink of Config.Events, on this node.
 func (n *Node) Sinks() []events.SinkStatus {
 	if stream := n.node.Events(); stream != nil {
@@ -223,11 +206,6 @@ func (n *Node) Drain(ctx context.Context) error { return n.node.Drain(ctx) }
 // AcceptMembers makes the members that the node sees now the whole cluster, so that the node no longer needs the
 // missing ones to serve. It is for operators who know that the missing members are gone for good.
 func (n *Node) AcceptMembers() error { return n.node.Peers().AcceptMembers() }
-
-// Agree is [Node.AcceptMembers].
-//
-// Deprecated: use AcceptMembers.
-func (n *Node) Agree() error { return n.AcceptMembers() }
 
 // SetGossipKeys replaces the keys of the gossip while the node runs: the first one encrypts, all of them decrypt. To
 // change the key of a cluster without an interruption, set (old, new) on all nodes, then (new, old), then (new). A

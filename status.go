@@ -80,7 +80,6 @@ type FailureStatus struct {
 // QueueStatus has the lengths of a node's queues.
 type QueueStatus struct {
 	Actors      int   `json:"actors"`       // actors that have messages and wait for a worker
-	Kept        int   `json:"kept"`         // always 0
 	PeerBytes   int   `json:"peer_bytes"`   // for other nodes
 	ClientBytes int64 `json:"client_bytes"` // buffered for incomplete frames and for clients that do not read
 }
@@ -92,9 +91,8 @@ type ClusterStatus struct {
 	Members []MemberStatus `json:"members"` // ascending by name
 	// GossipKeys are short names for the gossip keys. The key that encrypts comes first. The list is empty if gossip is
 	// not encrypted.
-	GossipKeys []string      `json:"gossip_keys,omitempty"`
-	Shards     ShardStatus   `json:"shards"`
-	Handoffs   HandoffStatus `json:"handoffs"`
+	GossipKeys []string    `json:"gossip_keys,omitempty"`
+	Shards     ShardStatus `json:"shards"`
 }
 
 // MemberStatus is a member in a node's view.
@@ -112,20 +110,7 @@ type MemberStatus struct {
 
 // ShardStatus counts the shards of a node.
 type ShardStatus struct {
-	Held    int `json:"held"`    // shards whose users are in this node's part of the directory
-	Awaited int `json:"awaited"` // always 0
-}
-
-// HandoffStatus is always 0. It is there for programs that read it.
-type HandoffStatus struct {
-	Taking   int    `json:"taking"`
-	Giving   int    `json:"giving"`
-	KeptNow  int    `json:"kept_now"`
-	Kept     uint64 `json:"kept"`
-	Taken    uint64 `json:"taken"`
-	Given    uint64 `json:"given"`
-	Returned uint64 `json:"returned"`
-	Damaged  uint64 `json:"damaged"`
+	Held int `json:"held"` // shards whose users are in this node's part of the directory
 }
 
 // Status returns the node's state.

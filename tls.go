@@ -36,11 +36,6 @@ type CertificateSource interface {
 	GetCertificate(*tls.ClientHelloInfo) (*tls.Certificate, error)
 }
 
-// ClientTLS is a [TLS].
-//
-// Deprecated: use TLS.
-type ClientTLS = TLS
-
 // Check reads the files, and returns the errors in the files and in the settings.
 func (t *TLS) Check() error {
 	if t.CA != "" {

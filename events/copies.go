@@ -262,15 +262,6 @@ func (c *copies) narrow(q *queued) {
 	})
 }
 
-// releaseEarly drops the early outcomes of some invitations.
-func (c *copies) releaseEarly(match func(invitation.ID) bool) {
-	for _, e := range c.own.Select(func(e *replica.Entry[*ownCopy]) bool { return e.Value.early }) {
-		if match(idOf(e.Key)) {
-			c.finished(e.Value.queued)
-		}
-	}
-}
-
 // backupOf returns the node that has, or would get, the copy of an invitation's outcome.
 func (c *copies) backupOf(e *invitation.Event) string {
 	if known, ok := c.own.Get(keyOf(copyID(e), "")); ok && known.Value.node != "" {

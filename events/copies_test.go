@@ -249,7 +249,9 @@ func TestMoved(t *testing.T) {
 		}
 		time.Sleep(500 * time.Millisecond) // a request is under way
 		var moved []*events.Undelivered
-		a.Export(func(invitation.ID) bool { return true }, func(e *events.Undelivered) { moved = append(moved, e) })
+		for _, rest := range a.Rest() {
+			moved = append(moved, rest...)
+		}
 		for call := range 50 {
 			b.Emit(event(call, invitation.EventEnded))
 		}
@@ -275,20 +277,6 @@ func TestMoved(t *testing.T) {
 // busyForAnHour answers at once with a Retry-After of an hour, so that no event is in flight after that.
 func busyForAnHour([]events.Message) (status int, retryAfter string, after time.Duration) {
 	return http.StatusServiceUnavailable, "3600", 0
-}
-
-// TestForget: a node that was suspended drops all events except outcomes.
-func TestForget(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r := &receiver{t: t, answer: busyForAnHour}
-		f := newFleet(t, r, "a")
-		calls(f.streams["a"], 0, 10)
-		time.Sleep(time.Second)
-		f.streams["a"].Forget()
-		if s := f.streams["a"].Status()[0]; s.Queued != 10 || s.Dropped["stale"] != 20 {
-			t.Errorf("the status is %+v", s)
-		}
-	})
 }
 
 // TestForgetInvitation drops the undelivered events of one invitation only.

@@ -4,8 +4,6 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-
-	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
 )
 
 // The metrics of a stream.
@@ -24,8 +22,9 @@ var (
 		"Final events that wait for a sink in the store. One node reports them for the cluster.", []string{"sink"}, nil)
 	backlogAgeDesc = prometheus.NewDesc("ringfleet_events_backlog_age_seconds",
 		"Age of the oldest event in a sink's backlog.", []string{"sink"}, nil)
-	sinkDisabled = renamed.NewMetric("ringfleet_event_sink_disabled",
-		"1 while a sink is disabled because its receiver is gone. Enable it with POST /events/enable?sink=NAME.", "sink")
+	sinkDisabled = prometheus.NewDesc("ringfleet_event_sink_disabled",
+		"1 while a sink is disabled because its receiver is gone. Enable it with POST /events/enable?sink=NAME.",
+		[]string{"sink"}, nil)
 	copiesDesc = prometheus.NewDesc("ringfleet_event_copies", "Copies of other nodes' outcomes on this node.", nil,
 		nil)
 	copiesDroppedDesc = prometheus.NewDesc("ringfleet_event_copies_dropped_total",
@@ -39,7 +38,7 @@ func (*Stream) Describe(ch chan<- *prometheus.Desc) {
 	} {
 		ch <- d
 	}
-	sinkDisabled.Describe(ch)
+	ch <- sinkDisabled
 }
 
 // Collect implements [prometheus.Collector].
@@ -63,7 +62,7 @@ func (s *Stream) Collect(ch chan<- prometheus.Metric) {
 		if status.Disabled {
 			disabled = 1
 		}
-		sinkDisabled.Collect(ch, prometheus.GaugeValue, disabled, status.Sink)
+		ch <- prometheus.MustNewConstMetric(sinkDisabled, prometheus.GaugeValue, disabled, status.Sink)
 	}
 	gauge(copiesDesc, float64(s.Copies()))
 	counter(copiesDroppedDesc, s.copies.dropped.Load())

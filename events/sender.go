@@ -164,19 +164,8 @@ func (n *sender) enable() {
 	n.wakeUp()
 }
 
-// forget drops all events except outcomes, because other nodes have taken over the invitations. Outcomes are kept,
-// because they are correct no matter which node delivers them.
-func (n *sender) forget() {
-	n.mu.Lock()
-	var all []*entry
-	for e := n.queue.oldest; e != nil; e = e.next {
-		all = append(all, e)
-	}
-	n.dropStale(all)
-	n.unlock()
-}
-
-// forgetInvitation is forget for one invitation.
+// forgetInvitation drops the events of an invitation that another node has taken over. Outcomes are kept, because they
+// are correct no matter which node delivers them.
 func (n *sender) forgetInvitation(id invitation.ID) {
 	n.mu.Lock()
 	if c := n.queue.chains[id]; c != nil {

@@ -220,8 +220,6 @@ type Config struct {
 	// Scheduler runs the backend's actors. By default there is none, and the gateway's own goroutines forward each frame
 	// and do the writing.
 	Scheduler Scheduler
-	// Deprecated: use Scheduler, which wins if both are set.
-	Turns Turns
 
 	// FirstConnection is where the numbers of the connections start. In a cluster it must grow with each restart of the
 	// node, because other nodes may remember connections of the previous run; default 0.
@@ -238,16 +236,6 @@ type Scheduler interface {
 	// WillFlush reports whether [Gateway.Flush] will be called soon. That Flush will write all that was queued before the
 	// call of WillFlush.
 	WillFlush() bool
-}
-
-// BatchScheduler is a [Scheduler] with methods that the gateway does not call.
-//
-// Deprecated: implement Scheduler. The gateway handles input as soon as it arrives.
-type BatchScheduler interface {
-	Scheduler
-	HasPeers() bool
-	Hold()
-	Release()
 }
 
 const (
@@ -295,9 +283,6 @@ func (c Config) WithDefaults() Config {
 	}
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
-	}
-	if c.Scheduler == nil && c.Turns != nil {
-		c.Scheduler = turns{c.Turns}
 	}
 	if c.WallClock == nil {
 		c.WallClock = time.Now

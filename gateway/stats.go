@@ -5,7 +5,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -144,8 +143,6 @@ var metrics = []metricRow{
 		func(g *Gateway) uint64 { return g.stats.bytesIn.Load() }),
 	newMetric(prometheus.CounterValue, "sent_bytes_total", "Bytes of WebSocket frames written.",
 		func(g *Gateway) uint64 { return g.stats.bytesOut.Load() }),
-	newMetric(prometheus.CounterValue, "batches_total", "Deprecated, and always 0: the node does not hold input back.",
-		func(*Gateway) uint64 { return 0 }),
 	newMetric(prometheus.CounterValue, "frames_over_rate_total", "Frames over the rate limit of their connection.",
 		func(g *Gateway) uint64 { return g.stats.overRate.Load() }),
 	newMetric(prometheus.CounterValue, "unavailable_total", "Messages of devices that the backend rejected.",
@@ -167,8 +164,9 @@ var metrics = []metricRow{
 var (
 	loginsDesc = prometheus.NewDesc("ringfleet_gateway_logins_total",
 		"Logins by result: OK, or the name of the close code.", []string{"result"}, nil)
-	disconnects = renamed.NewMetric("ringfleet_gateway_disconnects_total",
-		"Closed connections by the name of the close code; LOST: closed by the client or the network.", "end")
+	disconnects = prometheus.NewDesc("ringfleet_gateway_disconnects_total",
+		"Closed connections by the name of the close code; LOST: closed by the client or the network.",
+		[]string{"end"}, nil)
 	renewalsDesc = prometheus.NewDesc("ringfleet_gateway_token_renewals_total",
 		"New tokens for existing connections, by result.", []string{"result"}, nil)
 	upgradesDesc = prometheus.NewDesc("ringfleet_gateway_upgrades_refused_total",
@@ -191,7 +189,7 @@ func (collector) Describe(ch chan<- *prometheus.Desc) {
 		ch <- m.desc
 	}
 	ch <- loginsDesc
-	disconnects.Describe(ch)
+	ch <- disconnects
 	ch <- upgradesDesc
 	ch <- renewalsDesc
 	ch <- delayDesc
@@ -224,7 +222,8 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 			result = "OK"
 		}
 		count(loginsDesc, &s.logins[i], result)
-		disconnects.Collect(ch, prometheus.CounterValue, float64(s.endings[i].Load()), endName(end))
+		count := float64(s.endings[i].Load())
+		ch <- prometheus.MustNewConstMetric(disconnects, prometheus.CounterValue, count, endName(end))
 	}
 	for i, result := range []string{"ok", "refused"} {
 		count(renewalsDesc, &s.renewals[i], result)

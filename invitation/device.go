@@ -12,13 +12,12 @@ const MaxLoginWords = 1_000
 // Login is the first message on a connection. It has the user, the device, and the reports that the device has sent
 // before.
 type Login struct {
-	User     User
-	Device   Device
-	Resume   bool   // a reconnect within the login that Stamp names, not a new login
-	Stamp    uint64 // from the Welcome of that login
-	Words    []Word // the device's report about each invitation that it still keeps
-	Busy     Busy   // the last value that the device has sent
-	Reattach bool   // Deprecated: not set.
+	User   User
+	Device Device
+	Resume bool   // a reconnect within the login that Stamp names, not a new login
+	Stamp  uint64 // from the Welcome of that login
+	Words  []Word // the device's report about each invitation that it still keeps
+	Busy   Busy   // the last value that the device has sent
 
 	// MoreWords is set if the device keeps more invitations than Words has room for.
 	MoreWords bool

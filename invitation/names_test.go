@@ -65,12 +65,6 @@ func TestNumbersAndNames(t *testing.T) {
 			"0 none, 1 accepted, 2 refused, 3 canceled, 4 undelivered, 5 expired, 6 unconfirmed, 7 callee_lost, 8 " +
 				"forgotten, 9 UNKNOWN",
 		},
-		{
-			names[invitation.MessageKind](invitation.MessageKinds + 1),
-			"0 START, 1 CANCEL, 2 CONFIRM, 3 CALLER_DONE, 4 CALLER, 5 SEEN, 6 ACCEPT, 7 REFUSE, 8 CALLEE_DONE, 9 " +
-				"CALLEE, 10 ABORT, " +
-				"11 TICK, 12 RESEND, 13 RECOVER, 14 CALLEE_LOST, 15 UNKNOWN",
-		},
 	} {
 		if c.got != c.want {
 			t.Errorf("got  %s\nwant %s", c.got, c.want)

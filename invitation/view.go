@@ -59,12 +59,7 @@ type View struct {
 	Reason   Reason  // when Ended, the finer explanation of the outcome
 	Verdict  bool    // when Ended: a callee's device has said "accepted", or none still can
 	Settled  bool    // when Ended: both sides have acknowledged, so devices may forget their reports
-	Permit   uint64  // Deprecated: not set.
-	Heard    uint64  // Deprecated: not set.
 	Deadline Time    // when the current stage expires
-
-	HeardCallee uint64 // Deprecated: not set.
-	Recovering  bool   // Deprecated: not set.
 
 	// CalleeOffline is set in stage Offering while no device of the callee is connected.
 	CalleeOffline bool

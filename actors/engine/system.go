@@ -120,16 +120,6 @@ func (s *System) PausedAt(now invitation.Time) invitation.Time { return s.wheel.
 // because that is cheaper than waking a worker. An actor must not call it.
 func (s *System) DeliverAndRun(deliver func()) { s.pool.help(deliver) }
 
-// Hold does nothing.
-//
-// Deprecated: actors run as soon as they have messages. Use [System.DeliverAndRun] to send several messages first.
-func (s *System) Hold() {}
-
-// Release does nothing.
-//
-// Deprecated: see [System.Hold].
-func (s *System) Release() {}
-
 // Enqueue calls f after all actors that currently wait for a worker have run, for example to measure how long that
 // takes. Enqueue does not block. After Stop, f may never be called.
 func (s *System) Enqueue(f func()) { s.pool.submit(funcTask(func() { s.Contain("enqueue", f) })) }

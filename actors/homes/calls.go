@@ -200,17 +200,6 @@ func (h *Host) noOrders(user invitation.User) bool {
 	return o != nil && o.NoOrders != nil && o.NoOrders(user)
 }
 
-// BroadcastCall sends an envelope for a device to every member.
-//
-// Deprecated: a node finds each device through the directory.
-func (h *Host) BroadcastCall(e *call.Envelope) {
-	for _, member := range h.view.Load().Members {
-		next := *e
-		next.Route, next.To.Node = facts.Forwarded, member
-		h.sendCall(&next)
-	}
-}
-
 // sendCall sends an envelope to a home or to the directory, on this node or another one.
 func (h *Host) sendCall(e *call.Envelope) {
 	h.pacer.Sent(e.To.Node)

@@ -8,7 +8,6 @@ import (
 
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/internal/telemetry/logsample"
-	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
 )
 
 // These are the callbacks of memberlist. It holds a lock while it calls them, so they must not call memberlist or wait.
@@ -124,6 +123,5 @@ func (m *Membership) admit(n *memberlist.Node) (cause string, err error) {
 
 func logRefusal(once *logsample.Logger, r *refusal, member cluster.Member, n *memberlist.Node) {
 	once.Log(slog.LevelWarn, "refused "+r.cause+" "+n.Name, "node refused: it does not belong to this cluster",
-		renamed.WithOldKeys(slog.String("node", member.Name), slog.String("gossip", n.Address()),
-			slog.String("reason", r.text))...)
+		slog.String("node", member.Name), slog.String("gossip", n.Address()), slog.String("reason", r.text))
 }

@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/ringfleet/ringfleet/internal/telemetry/logsample"
-	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
 )
 
 // memberlistLog returns a writer for the log of memberlist, lines like "2026/11/22 20:21:22 [WARN] memberlist: what".
@@ -74,11 +73,10 @@ func (w *logWriter) Write(line []byte) (int, error) {
 	case isOwnRefusal(text):
 		// NotifyAlive and NotifyMerge have already logged the rejection.
 	case level == slog.LevelDebug:
-		w.logger.LogAttrs(context.Background(), slog.LevelDebug, "gossip",
-			renamed.WithOldKeys(slog.String("detail", message))...)
+		w.logger.LogAttrs(context.Background(), slog.LevelDebug, "gossip", slog.String("detail", message))
 	default:
 		// causeOf needs the whole line, because it does not recognize truncated parts.
-		w.once.Log(level, causeOf(string(text)), "gossip", renamed.WithOldKeys(slog.String("detail", message))...)
+		w.once.Log(level, causeOf(string(text)), "gossip", slog.String("detail", message))
 	}
 	return len(line), nil
 }

@@ -94,7 +94,7 @@ func TestRefused(t *testing.T) {
 	t.Run("garbage", func(t *testing.T) {
 		text, names := visit(t, bytes.Repeat([]byte{0xff}, 512))
 		if fmt.Sprint(names) != "[node-0 node-1]" ||
-			strings.Count(text, `reason="its metadata is invalid" why="its metadata is invalid"`) != 1 {
+			strings.Count(text, `reason="its metadata is invalid"`) != 1 {
 			t.Errorf("the members are %v, logged\n%s", names, text)
 		}
 	})

@@ -81,9 +81,6 @@ func registered(t *testing.T) (metrics map[string]values, histograms map[string]
 	}
 	metrics, histograms = map[string]values{}, map[string]bool{}
 	for _, f := range families {
-		if strings.HasPrefix(f.GetHelp(), "Deprecated:") { // alerts, dashboard and runbooks use the new names
-			continue
-		}
 		v := values{}
 		for _, m := range f.GetMetric() {
 			histograms[f.GetName()] = m.GetHistogram() != nil

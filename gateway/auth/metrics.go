@@ -4,13 +4,11 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-
-	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
 )
 
 var (
-	keysAge = renamed.NewMetric("ringfleet_jwks_age_seconds",
-		"Time since the token keys of the issuer were fetched. Logins start the fetches.")
+	keysAge = prometheus.NewDesc("ringfleet_jwks_age_seconds",
+		"Time since the token keys of the issuer were fetched. Logins start the fetches.", nil, nil)
 	keyFetches = prometheus.NewDesc("ringfleet_token_key_fetches_total",
 		"Fetches of the issuer's token keys, by result.", []string{"result"}, nil)
 )
@@ -27,7 +25,7 @@ type keysCollector struct{ set *JWKS }
 
 // Describe implements prometheus.Collector.
 func (keysCollector) Describe(ch chan<- *prometheus.Desc) {
-	keysAge.Describe(ch)
+	ch <- keysAge
 	ch <- keyFetches
 }
 
@@ -37,7 +35,7 @@ func (c keysCollector) Collect(ch chan<- prometheus.Metric) {
 	fetched, fetches := c.set.fetched, c.set.fetches
 	c.set.mu.Unlock()
 	if !fetched.IsZero() {
-		keysAge.Collect(ch, prometheus.GaugeValue, time.Since(fetched).Seconds())
+		ch <- prometheus.MustNewConstMetric(keysAge, prometheus.GaugeValue, time.Since(fetched).Seconds())
 	}
 	for i, result := range []string{"ok", "failed"} {
 		ch <- prometheus.MustNewConstMetric(keyFetches, prometheus.CounterValue, float64(fetches[i]), result)

@@ -310,7 +310,6 @@ func TestScopes(t *testing.T) {
 	log := w.logged()
 	for _, line := range []string{
 		"msg=api token_name=reader procedure=UserService/GetUser target=alice result=ok",
-		"who=reader what=UserService/GetUser", // the old keys
 		"msg=api token_name=caller procedure=UserService/GetUser target=\"\" result=permission_denied",
 		"msg=api token_name=\"\" procedure=UserService/GetUser target=\"\" result=unauthenticated",
 	} {

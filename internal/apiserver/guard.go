@@ -15,7 +15,6 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/ratelimit"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
-	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
 	"github.com/ringfleet/ringfleet/internal/tokenfile"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
@@ -230,7 +229,7 @@ func (s *Server) log(ctx context.Context, l logRecord) {
 	if l.err != nil {
 		attributes = append(attributes, slog.String("error", l.err.Error()))
 	}
-	s.requests.LogAttrs(ctx, level, "api", renamed.WithOldKeys(attributes...)...)
+	s.requests.LogAttrs(ctx, level, "api", attributes...)
 }
 
 // codeName returns the name of a result in logs and metrics.
@@ -244,8 +243,8 @@ func codeName(err error) string {
 // recovered returns the error for a request whose handler has panicked.
 func (s *Server) recovered(ctx context.Context, spec connect.Spec, _ http.Header, recovered any) error {
 	s.config.Logger.LogAttrs(ctx, slog.LevelError, "panic while handling an API request",
-		renamed.WithOldKeys(slog.String("procedure", spec.Procedure), slog.String("panic", fmt.Sprint(recovered)),
-			slog.String("stack", string(debug.Stack())))...)
+		slog.String("procedure", spec.Procedure), slog.String("panic", fmt.Sprint(recovered)),
+		slog.String("stack", string(debug.Stack())))
 	return apierror.New(connect.CodeInternal, "a fault of the node")
 }
 

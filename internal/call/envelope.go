@@ -44,9 +44,6 @@ type Sync struct {
 	// Side and Version.Number.
 	Gone bool
 
-	// Deprecated: Older is never set, because all members know seats.
-	Older bool
-
 	Own      Seat   // the sender's seat
 	Yours    Seat   // what the sender knows about the seat of the receiver's user
 	Replaces uint32 // not 0: the sender's leg has no seat yet, and asks for the seat of this leg
@@ -70,12 +67,6 @@ type Sync struct {
 	Inquiry bool
 
 	Group *GroupSync // nil: the call has two users, or the sender has no seat in it
-
-	// These fields repeat parts of Own and Event in a Sync that a home sends, for programs that read them through package
-	// actors/homes. This package ignores them.
-	LegID                       uint32
-	Answered, Measured, Emitted bool
-	Talk                        time.Duration
 }
 
 // Text is an [invitation.CallMessage] on its way between two legs.

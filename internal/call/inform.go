@@ -180,12 +180,9 @@ func (l *leg) sync(now Time, p *peer) *Sync {
 		Own: l.ownSeat(now), Yours: p.describe(now), Limit: l.limit,
 		End: l.finale.end, Done: l.stage == ended, Follows: l.finale.origin == endedByPeer, Event: l.finale.event,
 	}
-	m.LegID, m.Talk = m.Own.LegID, m.Own.Talk
-	m.Answered, m.Measured = m.Own.answered(), m.Own.Source == Measured
 	m.Doubted = l.link.doubtedSince != 0
 	m.Away = l.deviceAbsent()
 	m.NoOrders = l.link.orders == ordersNone && !m.Doubted
-	m.Emitted = m.Event.Grade != NotEmitted
 	if !l.admitted() { // the device may have made up the leg, and has chosen the receiver
 		m.Permitted = false
 	}

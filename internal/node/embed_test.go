@@ -46,8 +46,8 @@ func TestWaitReady(t *testing.T) {
 		}
 		<-first.Done()
 		if err := first.WaitReady(t.Context()); !errors.Is(err, ringfleet.ErrStopping) ||
-			!errors.Is(first.Err(), ringfleet.ErrStopping) || first.Failure() != nil {
-			t.Errorf("after the end: %v, %v, %v", err, first.Err(), first.Failure())
+			!errors.Is(first.Err(), ringfleet.ErrStopping) {
+			t.Errorf("after the end: %v, %v", err, first.Err())
 		}
 	})
 }

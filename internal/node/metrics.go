@@ -9,7 +9,6 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/files/certs"
 	"github.com/ringfleet/ringfleet/internal/telemetry/observe"
-	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
 )
 
 // metrics are the metrics of a node, and the registries that have them.
@@ -116,11 +115,11 @@ func (m *metrics) registerCertificates(n *Node) {
 
 // clientCertExpiry is the metric without the label use, which existing alerts of operators query.
 func clientCertExpiry(cert *certs.Cert) prometheus.Collector {
-	expiry := renamed.NewMetric("ringfleet_client_certificate_expiry_timestamp_seconds",
-		"Expiry of the certificate for clients, in seconds since 1970.")
+	expiry := prometheus.NewDesc("ringfleet_client_certificate_expiry_timestamp_seconds",
+		"Expiry of the certificate for clients, in seconds since 1970.", nil, nil)
 	return prometheus.CollectorFunc(func(ch chan<- prometheus.Metric) {
 		if end := cert.NotAfter(); !end.IsZero() {
-			expiry.Collect(ch, prometheus.GaugeValue, float64(end.Unix()))
+			ch <- prometheus.MustNewConstMetric(expiry, prometheus.GaugeValue, float64(end.Unix()))
 		}
 	})
 }

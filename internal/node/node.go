@@ -371,12 +371,6 @@ func (n *Node) Peers() *peers.Peers { return n.peers }
 // Events returns the stream of events; nil: there is none.
 func (n *Node) Events() *events.Stream { return n.events.Stream() }
 
-// Failed is closed when the node cannot continue. Failure returns the reason.
-func (n *Node) Failed() <-chan struct{} { return n.failed.done }
-
-// Failure returns the reason why the node cannot continue, or nil if it has not failed.
-func (n *Node) Failure() error { return n.failed.get() }
-
 // Done is closed when the node has failed, and when Shutdown begins. Err returns the reason.
 func (n *Node) Done() <-chan struct{} { return n.done.done }
 

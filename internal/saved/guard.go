@@ -48,13 +48,6 @@ type GuardedBounds struct {
 // that it does not cover a different mistake if it stays in the settings.
 type Confirmations string
 
-// List returns the single confirmations. It stays because the exported API of package store leads to it.
-//
-// Deprecated: it splits a name that has a space. Use After or Has.
-func (c Confirmations) List() []string {
-	return strings.Fields(strings.ReplaceAll(string(c), ",", " "))
-}
-
 // delimiters separate the confirmations. The quotes are those of [Argument], which a file of settings may keep.
 const delimiters = ", \t\r\n'\""
 

@@ -35,17 +35,6 @@ type Tally struct {
 	Rough bool // Talk depends on the end of a stay that no device has confirmed
 }
 
-// Beats reports whether a tally knows more than another one of the same subject. Programs can reach this method through
-// package actors/homes.
-//
-// Deprecated: Homes no longer compare tallies.
-func (t Tally) Beats(other Tally) bool {
-	if t.Talk != other.Talk {
-		return t.Talk > other.Talk
-	}
-	return t.Rough && !other.Rough
-}
-
 // Empty reports whether the tally says nothing.
 func (t Tally) Empty() bool { return t.Talk == 0 && !t.Rough }
 

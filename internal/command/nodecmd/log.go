@@ -32,15 +32,12 @@ func jsonLogger(w io.Writer, level slog.Level) *slog.Logger {
 	return slog.New(slog.NewJSONHandler(printable.Writer(w), &slog.HandlerOptions{Level: level, ReplaceAttr: withUnit}))
 }
 
-// withUnit adds the milliseconds of a duration under a key that ends in _ms. The nanoseconds stay under the original
-// key, which existing queries use.
+// withUnit writes a duration in milliseconds, under a key that ends in _ms.
 func withUnit(_ []string, a slog.Attr) slog.Attr {
 	if a.Value.Kind() != slog.KindDuration {
 		return a
 	}
-	d := a.Value.Duration()
-	ms := slog.Float64(a.Key+"_ms", float64(d)/float64(time.Millisecond))
-	return slog.GroupAttrs("", ms, slog.Int64(a.Key, int64(d))) // a group without a key is inlined
+	return slog.Float64(a.Key+"_ms", float64(a.Value.Duration())/float64(time.Millisecond))
 }
 
 // captureStandardLog turns the lines that libraries write with package log into JSON warnings, for example the TLS

@@ -87,8 +87,8 @@ func TestJSONLog(t *testing.T) {
 	for _, record := range records(t, output) {
 		byMessage[record["msg"]] = record
 	}
-	if r := byMessage["shutting down"]; r["timeout_ms"] != 600_000.0 || r["timeout"] != 600e9 {
-		t.Errorf("got %v, want timeout_ms, and the deprecated timeout", r)
+	if r := byMessage["shutting down"]; r["timeout_ms"] != 600_000.0 || r["timeout"] != nil {
+		t.Errorf("got %v, want only timeout_ms", r)
 	}
 	if r := byMessage["api"]; r["took_ms"] == nil || r["target"] != user || strings.ContainsAny(output, "\u202e\u009b") {
 		t.Errorf("want took_ms and an escaped target in\n%+q", output)

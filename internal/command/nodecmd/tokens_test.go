@@ -114,7 +114,7 @@ func TestKeyRotation(t *testing.T) {
 	}
 	login(filed, nil)
 	metrics := get(ctx, t, p.admin+"/metrics")
-	for _, want := range []string{`ringfleet_token_key_fetches_total{result="ok"}`, "ringfleet_token_keys_age_seconds "} {
+	for _, want := range []string{`ringfleet_token_key_fetches_total{result="ok"}`, "ringfleet_jwks_age_seconds "} {
 		if !strings.Contains(metrics, want) {
 			t.Errorf("the metrics have no %s", want)
 		}

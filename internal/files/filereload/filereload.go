@@ -14,8 +14,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
 )
 
 // CheckInterval is the minimum time between two checks of the files.
@@ -88,11 +86,11 @@ func (s *Source[T]) reloadIfChangedLocked() {
 	}
 	if err := s.readLocked(stamps); err != nil {
 		s.logger.LogAttrs(context.Background(), slog.LevelError, "reload failed: keeping the previous version",
-			renamed.WithOldKeys(slog.String("kind", s.kind), slog.Any("error", err))...)
+			slog.String("kind", s.kind), slog.Any("error", err))
 		return
 	}
 	s.logger.LogAttrs(context.Background(), slog.LevelInfo, "read again",
-		renamed.WithOldKeys(slog.String("kind", s.kind), slog.Any("files", s.files))...)
+		slog.String("kind", s.kind), slog.Any("files", s.files))
 }
 
 func (s *Source[T]) readLocked(stamps []fileVersion) error {

@@ -9,7 +9,6 @@ import (
 
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/cluster/membership"
-	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
 )
 
 // A node owns shards only when it can serve them. Without connections to the other nodes, it would take over users that
@@ -112,8 +111,8 @@ func (p *Peers) logAlone(waited time.Duration) {
 	if len(p.cluster.Gossip.Seeds) > 0 && len(p.router.View().Members) <= 1 {
 		p.config.Logger.LogAttrs(context.Background(), slog.LevelWarn,
 			"no address to join has answered: serving alone, still retrying",
-			renamed.WithOldKeys(slog.Any("join", p.cluster.Gossip.Seeds),
-				slog.Duration("elapsed", waited.Round(time.Millisecond)))...)
+			slog.Any("join", p.cluster.Gossip.Seeds),
+			slog.Duration("elapsed", waited.Round(time.Millisecond)))
 	}
 }
 

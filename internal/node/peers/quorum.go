@@ -1,13 +1,10 @@
 package peers
 
 import (
-	"context"
 	"errors"
-	"log/slog"
 	"time"
 
 	"github.com/ringfleet/ringfleet/cluster"
-	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
 )
 
 // ErrCutOff means that a node sees less than half of its cluster, or has connections to less than half.
@@ -72,13 +69,10 @@ func (p *Peers) setCutOff(off bool) {
 	switch {
 	case p.yields: // join logs the reason
 	case off:
-		members := renamed.WithOldKeys(slog.Int("visible_members", len(p.last.Members)),
-			slog.Int("expected_members", len(p.quorum.names)))
-		p.config.Logger.LogAttrs(context.Background(), slog.LevelWarn,
-			"quorum lost: disconnecting clients so that they connect to other nodes",
-			append(members, slog.Any("unlinked_members", p.unlinked.names()),
-				slog.String("hint",
-					"the node serves again when it sees more members; if they are gone for good: ringctl accept-members"))...)
+		p.config.Logger.Warn("quorum lost: disconnecting clients so that they connect to other nodes",
+			"visible_members", len(p.last.Members), "expected_members", len(p.quorum.names),
+			"unlinked_members", p.unlinked.names(),
+			"hint", "the node serves again when it sees more members; if they are gone for good: ringctl accept-members")
 	default:
 		p.config.Logger.Info("quorum regained: serving again")
 	}

@@ -190,10 +190,6 @@ func checkSettled(ctx context.Context, n *Node, live []*Node) error {
 	if !slices.Equal(sees, want) {
 		return fmt.Errorf("fleet: %s sees %v, not %v", n.name, sees, want)
 	}
-	if h := s.Cluster.Handoffs; s.Cluster.Shards.Awaited+h.Taking+h.Giving > 0 {
-		return fmt.Errorf("fleet: %s waits for %d shards, takes from %d and gives to %d members", n.name,
-			s.Cluster.Shards.Awaited, h.Taking, h.Giving)
-	}
 	return nil
 }
 

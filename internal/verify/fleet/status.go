@@ -26,15 +26,8 @@ type Cluster struct {
 	Epoch   uint64   `json:"epoch"`
 	Members []Member `json:"members"`
 	Shards  struct {
-		Held    int `json:"held"`
-		Awaited int `json:"awaited"`
+		Held int `json:"held"`
 	} `json:"shards"`
-	Handoffs struct {
-		Taking int    `json:"taking"` // members from which shards are being received
-		Giving int    `json:"giving"` // members to which shards are being sent
-		Taken  uint64 `json:"taken"`  // records received since the start
-		Given  uint64 `json:"given"`  // records sent since the start
-	} `json:"handoffs"`
 }
 
 // Member is a member in a node's view.

@@ -136,7 +136,7 @@ var rules = []rule{
 	{
 		in: []string{"./events/..."},
 		only: []string{
-			"std", "./events/...", "./internal/web/hook", "./internal/telemetry/renamed", "./internal/files/textfile",
+			"std", "./events/...", "./internal/web/hook", "./internal/files/textfile",
 			"./invitation",
 			"./internal/replica/outcomes", "./internal/replica", "./internal/saved", "./internal/strength",
 			"./internal/pseudonym",
