@@ -39,7 +39,7 @@ type Message struct {
 // invitation are sent, callee_offline, ringing, close, caller_offline and ended.
 type Data struct {
 	// Rank decides between two events with one id: keep the event with the higher rank. It is positive and below 2^53.
-	// The events of nodes up to commit `e6f81b6a` have no rank. See docs/backends/events.md#which-event-to-keep.
+	// See docs/backends/events.md#which-event-to-keep.
 	// In ended, group_ended, call_ended, member_joined, member_left.
 	Rank int64 `json:"rank,omitempty"`
 
@@ -53,7 +53,6 @@ type Data struct {
 	UUID string `json:"uuid"`
 
 	// CallUUID is the invitation's UUID for CallKit and other call screens. It cannot be converted back to the id.
-	// Nodes of commit `8a54bfb` do not send it.
 	// In every event.
 	CallUUID string `json:"call_uuid"`
 
@@ -75,7 +74,7 @@ type Data struct {
 	// In caller_offline, ended, group_ended, call_ended.
 	CalleeDevice string `json:"callee_device,omitempty"`
 
-	// Group is the same in all invitations of one call to several users. It is absent in other calls. See
+	// Group is the same in all invitations of one call to a team. It is absent in other calls. See
 	// docs/clients/protocol.md#a-call-to-several-users.
 	// In the events of an invitation, group_ended.
 	Group string `json:"group,omitempty"`
@@ -329,7 +328,7 @@ type Data struct {
 	Callees *[]CalleeData `json:"callees,omitempty"` // a pointer, so that Data stays comparable
 }
 
-// CalleeData is the outcome of a call to several users for one of them. Its fields have the same meaning as in [Data].
+// CalleeData is the outcome of a call to a team for one callee. Its fields have the same meaning as in [Data].
 type CalleeData struct {
 	// Invitation is the id of this callee's invitation.
 	Invitation string `json:"invitation"`

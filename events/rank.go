@@ -13,8 +13,10 @@ const (
 	maxDetail  = 1<<detailBits - 1
 )
 
-// Rank returns the [Data.Rank] of an event, or 0 if the event is not final. docs/backends/events.md has the order as a
-// table.
+// Rank returns the [Data.Rank] of an event, or 0 if the event is not final.
+//
+// Of two ended events the stronger outcome wins, and then the later event. Of two group_ended or member_joined events
+// the later event wins. callRank and stayRank weigh the fields of call_ended and member_left.
 func Rank(e *invitation.Event) int64 {
 	switch {
 	case !isFinal(e):

@@ -7,7 +7,7 @@ import { cpSync, existsSync, readdirSync, rmSync, writeFileSync } from "node:fs"
 import { join } from "node:path";
 import { writeBackendReference } from "./backend-reference.js";
 import { writeHome } from "./home.js";
-import { pageOf, pagesDir, readFile, readPage, root } from "./pages.js";
+import { pageOf, pagesDir, readPage, root } from "./pages.js";
 import { writeSdkReference } from "./sdk-reference.js";
 
 function listFiles(...patterns: string[]): string[] {
@@ -16,16 +16,13 @@ function listFiles(...patterns: string[]): string[] {
   return files.filter((file) => file !== "" && existsSync(join(root, file)));
 }
 
-/** Such a file only keeps an address in the repository valid, so the site does not need it. */
-const isForwarding = (file: string) => /^This page is at \[/m.test(readFile(file));
-
 function writeGoReference(out: string): void {
   execFileSync("go", ["run", "./site/goreference", out], { cwd: root, stdio: "inherit" });
 }
 
 rmSync(pagesDir, { recursive: true, force: true });
 for (const file of listFiles("*.md", "docs")) {
-  if (!isForwarding(file)) cpSync(join(root, file), join(pagesDir, pageOf(file)));
+  cpSync(join(root, file), join(pagesDir, pageOf(file)));
 }
 cpSync(join(root, "internal/web/pages/phones/icon.svg"), join(pagesDir, "public/icon.svg"));
 

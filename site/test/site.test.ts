@@ -99,10 +99,6 @@ test("the reference of Go has the methods of a node", () => {
   assert.ok(pages.get("reference/go/ringfleet.html")?.ids.includes("Node.Shutdown"));
 });
 
-test("forwarding pages are left out", () => {
-  assert.ok(!pages.has("docs/push.html"));
-});
-
 test("a diagram changes its colours with the mode", async () => {
   await open(page, `${home}CONTRIBUTING.html`);
   const fill = () => getComputedStyle(document.querySelector(".diagram .node rect")!).fill;

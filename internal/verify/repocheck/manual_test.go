@@ -54,19 +54,13 @@ func TestReadmeSnippets(t *testing.T) {
 	}
 }
 
-// printedPages are addresses that older versions print in messages. Each holds only a link to the page.
-var printedPages = []string{
-	"cluster.md", "load-balancers.md", "loadtest.md", "phones.md", "push.md", "reference.md", "relay.md", "security.md",
-	"server.md",
-}
-
-// TestManualIndex checks that the index of the manual links to every page for users, that CONTRIBUTING.md links to
-// every page for contributors, and that printed addresses stay valid.
+// TestManualIndex checks that the index of the manual links to every page for users, and that CONTRIBUTING.md links
+// to every page for contributors.
 func TestManualIndex(t *testing.T) {
 	index := read(t, "docs/README.md")
 	for _, name := range documents(t) {
 		page, inManual := strings.CutPrefix(filepath.ToSlash(name), "docs/")
-		if !inManual || page == "README.md" || strings.Contains(page, "/adr/") || slices.Contains(printedPages, page) {
+		if !inManual || page == "README.md" || strings.Contains(page, "/adr/") {
 			continue
 		}
 		if strings.HasPrefix(page, "contributors/") {
@@ -75,11 +69,6 @@ func TestManualIndex(t *testing.T) {
 			}
 		} else if !strings.Contains(index, "]("+page) {
 			t.Errorf("docs/README.md does not link to %s", page)
-		}
-	}
-	for _, page := range printedPages {
-		if !strings.Contains(read(t, "docs/"+page), "/"+page+")") {
-			t.Errorf("docs/%s does not link to the page", page)
 		}
 	}
 }
@@ -113,9 +102,6 @@ var (
 // TestNamedPaths: the files and folders that documents name in text and commands exist.
 func TestNamedPaths(t *testing.T) {
 	for _, name := range documents(t) {
-		if filepath.Base(name) == "upgrading.md" { // names removed packages
-			continue
-		}
 		for _, m := range namedPath.FindAllStringSubmatch(read(t, name), -1) {
 			if _, err := os.Stat(m[1]); err != nil && !madeByReader.MatchString(m[1]) {
 				t.Errorf("%s names %s, which does not exist", name, m[1])
