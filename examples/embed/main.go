@@ -1,225 +1,158 @@
-// Command embed is a complete program with a ringfleet node inside: a host that has an HTTP server and
-// users of its own, and lets them ring each other.
-//
-//	go run ./examples/embed           shows a few calls and exits
-//	go run ./examples/embed --serve   goes on serving, until it is interrupted
-//
-// [start] configures the node and mounts it on the host's server. [show] makes calls between devices of this process,
-// which need no socket, and one call over a WebSocket.
+// Command embed is a server with a ringfleet node inside. It has a login, a rule for calls, and a bill.
+// docs/backends/embedding.md shows how to run it.
 package main
 
 import (
 	"context"
-	"crypto/subtle"
+	"database/sql"
+	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
-	"io"
+	"log"
 	"net"
 	"net/http"
 	"os"
 	"os/signal"
-	"path/filepath"
-	"sync"
+	"syscall"
 	"time"
 
+	_ "modernc.org/sqlite" // for the database of the bills
+
 	"github.com/ringfleet/ringfleet"
-	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/store"
 	"github.com/ringfleet/ringfleet/store/sqlite"
 )
 
-func main() {
-	address := flag.String("address", "127.0.0.1:0", "`host:port` of the host's own HTTP server")
-	serve := flag.Bool("serve", false, "go on serving after the calls")
-	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
-	defer stop()
-	if err := run(ctx, os.Stdout, *address, *serve); err != nil {
-		fmt.Fprintln(os.Stderr, "embed:", err)
-		os.Exit(1)
-	}
+// logins stands for your database of sessions. The keys are the tokens of the apps.
+type logins map[string]auth.Identity
+
+var users = logins{
+	"alices-token":   {User: "alice", Profile: invitation.Profile{Name: "Alice Adams"}},
+	"bobs-token":     {User: "bob", Profile: invitation.Profile{Name: "Bob Brown"}},
+	"mallorys-token": {User: "mallory"},
 }
 
-// sessions are the host's logged-in users by the session key that the host gave them. A real host has
-// them in a database.
-type sessions map[string]invitation.User
-
-// Authenticate decides who a device is. It implements [auth.Authenticator].
-func (s sessions) Authenticate(_ context.Context, r auth.Request) (auth.Identity, error) {
-	if r.Token == "" {
-		return auth.Identity{}, auth.ErrNoToken
+// Authenticate returns the user of a device that logs in.
+func (l logins) Authenticate(_ context.Context, r auth.Request) (auth.Identity, error) {
+	who, known := l[r.Token]
+	if !known {
+		return auth.Identity{}, auth.ErrBadToken
 	}
-	for key, user := range s {
-		if subtle.ConstantTimeCompare([]byte(key), []byte(r.Token)) == 1 {
-			return auth.Identity{User: user, Expires: time.Now().Add(time.Hour)}, nil
+	who.Expires = time.Now().Add(time.Hour) // the node checks a token again before then
+	return who, nil
+}
+
+// decide says who may ring whom. Bob has blocked mallory.
+func decide(_ context.Context, q invitation.Question) (invitation.Decision, error) {
+	if q.Caller == "mallory" && q.Callee == "bob" {
+		return invitation.Decision{}, &invitation.Refusal{Cause: "BLOCKED", Message: "Bob does not take your calls"}
+	}
+	return invitation.Decision{Allow: true}, nil
+}
+
+// bills keeps one row for each answered call.
+type bills struct{ db *sql.DB }
+
+const createCalls = `CREATE TABLE IF NOT EXISTS calls (
+	id TEXT PRIMARY KEY, rank BIGINT NOT NULL, caller TEXT NOT NULL, talk_ms BIGINT NOT NULL, one_sided BOOLEAN NOT NULL)`
+
+// An event can be repeated or corrected. Of two events with one id, the higher rank wins.
+const keepCall = `INSERT INTO calls VALUES ($1, $2, $3, $4, $5) ON CONFLICT (id) DO UPDATE
+	SET rank = excluded.rank, talk_ms = excluded.talk_ms, one_sided = excluded.one_sided
+	WHERE excluded.rank > calls.rank`
+
+const sumCalls = `SELECT count(*), coalesce(sum(talk_ms), 0) FROM calls WHERE caller = $1 AND NOT one_sided`
+
+// Deliver stores call_ended events. After an error the node delivers them again.
+func (b bills) Deliver(ctx context.Context, batch []events.Encoded) error {
+	for _, encoded := range batch {
+		var event events.Message
+		if err := json.Unmarshal(encoded.Body, &event); err != nil {
+			return err
 		}
-	}
-	return auth.Identity{}, auth.ErrBadToken
-}
-
-// blocked holds pairs of users in which the first user may not ring the second.
-var blocked = map[[2]invitation.User]bool{{"mallory", "bob"}: true}
-
-// mayInvite decides who may ring whom. It may ask a database, until ctx is done.
-func mayInvite(_ context.Context, caller, callee invitation.User) (bool, error) {
-	return !blocked[[2]invitation.User{caller, callee}], nil
-}
-
-// host is the program around the node.
-type host struct {
-	node   *ringfleet.Node
-	server *http.Server
-	url    string
-	served chan error
-}
-
-// start starts a node and the host's HTTP server, on which devices find the node at /v1/connect.
-func start(address string, db *store.Store, outcomes chan<- ringfleet.Outcome) (*host, error) {
-	config := ringfleet.Config{
-		Name:          "embedded",
-		Authenticator: sessions{"alices-key": "alice", "bobs-key": "bob", "carols-key": "carol"},
-		MayInvite:     mayInvite,
-		Store:         db, // it keeps bills, missed calls and logouts across restarts
-		OnOutcome: func(o ringfleet.Outcome) { // called by an actor: it must not block
-			select {
-			case outcomes <- o:
-			default: // the outcome is dropped; use a durable queue if you need every outcome, for example for billing
-			}
-		},
-	}
-	node, err := ringfleet.Start(config)
-	if err != nil {
-		return nil, err
-	}
-	listener, err := net.Listen("tcp", address)
-	if err != nil {
-		return nil, errors.Join(err, node.Shutdown(context.Background()))
-	}
-	mux := http.NewServeMux()
-	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "the host's own page") })
-	mux.Handle("/v1/connect", node.Handler())
-	h := &host{
-		node: node, url: "ws://" + listener.Addr().String(), served: make(chan error, 1),
-		server: &http.Server{Handler: mux, ReadHeaderTimeout: 5 * time.Second},
-	}
-	go func() { h.served <- h.server.Serve(listener) }()
-	return h, nil
-}
-
-// stop shuts the node down before the server, so that the node can ask its devices to reconnect. A node
-// without a cluster stops within seconds. A node in a cluster should get minutes, as in examples/platform.
-func (h *host) stop() error {
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
-	defer cancel()
-	err := errors.Join(h.node.Shutdown(ctx), h.server.Shutdown(ctx))
-	if served := <-h.served; !errors.Is(served, http.ErrServerClosed) {
-		err = errors.Join(err, served)
-	}
-	return err
-}
-
-func run(ctx context.Context, out io.Writer, address string, serve bool) error {
-	out = &oneAtATime{to: out} // callbacks of devices write, too
-	outcomes := make(chan ringfleet.Outcome, 16)
-	dir, err := os.MkdirTemp("", "embed") // a real host keeps its directory
-	if err != nil {
-		return err
-	}
-	defer func() { _ = os.RemoveAll(dir) }()
-	db, err := sqlite.Open(filepath.Join(dir, "ringfleet.db"))
-	if err != nil {
-		return err
-	}
-	defer db.Close()
-	h, err := start(address, db, outcomes)
-	if err != nil {
-		return err
-	}
-	err = h.show(ctx, out, outcomes)
-	if serve && err == nil {
-		fmt.Fprintf(out, "serving %s/v1/connect; log in with one of the keys, like alices-key\n", h.url)
-		select {
-		case <-ctx.Done():
-		case err = <-h.served:
-			h.served <- err
-		}
-	}
-	return errors.Join(err, h.stop())
-}
-
-// show makes three calls to bob.
-func (h *host) show(ctx context.Context, out io.Writer, outcomes <-chan ringfleet.Outcome) error {
-	// A device in this process uses the node as its carrier. The node trusts the user id that the program passes.
-	bob, err := client.Dial(ctx, h.node, client.Options{User: "bob", Device: "desk"})
-	if err != nil {
-		return err
-	}
-	defer bob.Close()
-	bob.OnRemoteInvitation(func(r *client.RemoteInvitation) {
-		fmt.Fprintf(out, "bob's desk rings: %s calls: %q\n", r.Caller(), r.Content())
-		if err := r.Accept(ctx, "hello "+string(r.Caller())); err != nil {
-			fmt.Fprintln(out, "bob could not accept:", err)
-		}
-	})
-	for _, caller := range []struct {
-		user    invitation.User
-		carrier client.Carrier
-	}{
-		{"alice", h.node},
-		{"carol", &client.WebSocket{URLs: []string{h.url}, Token: client.StaticToken("carols-key")}},
-		{"mallory", h.node},
-	} {
-		if err := call(ctx, out, caller.carrier, caller.user, outcomes); err != nil {
+		call := event.Data
+		_, err := b.db.ExecContext(ctx, keepCall, event.ID, call.Rank, call.Caller, call.TalkMs, call.OneSided)
+		if err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// call rings bob, and waits until both this device and the observer know how it ended.
-func call(
-	ctx context.Context, out io.Writer, carrier client.Carrier, user invitation.User, outcomes <-chan ringfleet.Outcome,
-) error {
-	device, err := client.Dial(ctx, carrier, client.Options{User: user})
+// ServeHTTP shows the bill of the user whose token is in the header X-Token.
+func (b bills) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	who, known := users[r.Header.Get("X-Token")]
+	if !known {
+		http.Error(w, "sign in first", http.StatusUnauthorized)
+		return
+	}
+	var calls, talkMs int64
+	if err := b.db.QueryRowContext(r.Context(), sumCalls, string(who.User)).Scan(&calls, &talkMs); err != nil {
+		http.Error(w, "try again later", http.StatusServiceUnavailable)
+		return
+	}
+	fmt.Fprintf(w, "calls: %d, talk time: %d ms\n", calls, talkMs)
+}
+
+// serve runs the node and the web server until ctx is done. Its files are in the working directory.
+func serve(ctx context.Context, listener net.Listener, api *ringfleet.APIConfig) error {
+	db, err := sql.Open("sqlite", "bills.db")
 	if err != nil {
-		return fmt.Errorf("log in as %s: %w", user, err)
-	}
-	defer device.Close()
-	invited := device.NewLocalInvitation("bob")
-	if err := invited.SetContent("lunch?"); err != nil {
 		return err
 	}
-	switch err := invited.Send(ctx); {
-	case errors.Is(err, invitation.Forbidden):
-		fmt.Fprintf(out, "%s may not ring bob\n", user)
-		return nil
-	case err != nil:
+	defer func() { _ = db.Close() }()
+	db.SetMaxOpenConns(1) // SQLite has one writer
+	if _, err := db.Exec(createCalls); err != nil {
 		return err
 	}
-	if err := invited.Wait(ctx); err != nil {
+	store, err := sqlite.Open("ringfleet.db")
+	if err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "%s's call ended as %v, bob says %q\n", user, invited.State(), invited.Response())
+	defer store.Close()
+
+	node, err := ringfleet.Start(ringfleet.Config{
+		Authenticator: users,
+		Decide:        decide,
+		Events: events.Config{Sinks: []events.SinkConfig{
+			{Name: "bills", Sink: bills{db}, Kinds: []invitation.EventKind{invitation.EventCallEnded}},
+		}},
+		Store:   store,
+		API:     api,
+		Origins: []string{"http://localhost:5173"}, // where your pages come from
+	})
+	if err != nil {
+		return err
+	}
+	mux := http.NewServeMux()
+	mux.Handle("/v1/", node.Handler())
+	mux.Handle("GET /bill", bills{db})
+	server := &http.Server{Handler: mux, ReadHeaderTimeout: 5 * time.Second}
+	failed := make(chan error, 1)
+	go func() { failed <- server.Serve(listener) }()
+
 	select {
-	case o := <-outcomes:
-		fmt.Fprintf(out, "observed: %s rang %s's %s: %v\n", o.Caller, o.Callee, o.CalleeDevice, o.Outcome)
-		return nil
 	case <-ctx.Done():
-		return ctx.Err()
+	case <-node.Done():
+		err = node.Err()
+	case err = <-failed:
 	}
+	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Minute)
+	defer cancel()
+	return errors.Join(err, node.Shutdown(ctx), server.Shutdown(ctx)) // the node first
 }
 
-// oneAtATime is a writer for several goroutines.
-type oneAtATime struct {
-	mu sync.Mutex
-	to io.Writer
-}
-
-func (w *oneAtATime) Write(p []byte) (int, error) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.to.Write(p)
+func main() {
+	listener, err := net.Listen("tcp", "127.0.0.1:8080")
+	if err != nil {
+		log.Fatal(err)
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	err = serve(ctx, listener, &ringfleet.APIConfig{Address: "127.0.0.1:9190", TokensFile: "api-tokens"})
+	stop()
+	if err != nil {
+		log.Fatal(err)
+	}
 }

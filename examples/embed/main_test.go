@@ -1,86 +1,187 @@
 package main
 
 import (
-	"bytes"
 	"context"
+	"database/sql"
+	"encoding/json"
 	"errors"
 	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-func TestRun(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	var out bytes.Buffer
-	if err := run(ctx, &out, "127.0.0.1:0", false); err != nil {
-		t.Fatal(err)
-	}
-	for _, line := range []string{
-		`bob's desk rings: alice calls: "lunch?"`,
-		`alice's call ended as ACCEPTED_BY_REMOTE, bob says "hello alice"`,
-		`observed: alice rang bob's desk: accepted`,
-		`bob's desk rings: carol calls: "lunch?"`,
-		`carol's call ended as ACCEPTED_BY_REMOTE, bob says "hello carol"`,
-		`mallory may not ring bob`,
-	} {
-		if !strings.Contains(out.String(), line+"\n") {
-			t.Errorf("the output has no line %q:\n%s", line, out.String())
-		}
-	}
-}
+const operatorToken = "6f1f0e9a5c8b7d2e4a3c1b0f9e8d7c6b5a49382716f5e4d3c2b1a09f8e7d6c5b"
 
-// TestServe lets a device log in with a key of the host, and with none.
-func TestServe(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	serving, stop := context.WithCancel(ctx)
-	in, out := io.Pipe()
-	done := make(chan error, 1)
-	go func() { done <- run(serving, out, "127.0.0.1:0", true) }()
-	var url string
-	for text, buf := "", make([]byte, 1024); url == ""; {
-		n, err := in.Read(buf)
-		if err != nil {
-			t.Fatal(err)
-		}
-		text += string(buf[:n])
-		if _, after, found := strings.Cut(text, "serving "); found {
-			url, _, _ = strings.Cut(after, "/v1/connect; ")
-		}
-	}
-	for key, want := range map[string]error{
-		"alices-key": nil, "no-key": invitation.EndUnauthorized, "": invitation.EndUnauthorized,
-	} {
-		carrier := &client.WebSocket{URLs: []string{url}, Token: client.StaticToken(key)}
-		c, err := client.Dial(ctx, carrier, client.Options{User: "alice"})
-		if !errors.Is(err, want) {
-			t.Errorf("a login with %q: %v, want %v", key, err, want)
-		}
-		if err == nil {
-			c.Close()
-		}
-	}
-	stop()
-	if err := <-done; err != nil {
-		t.Error(err)
-	}
-}
-
-func TestAddressInUse(t *testing.T) {
-	h, err := start("127.0.0.1:0", nil, make(chan ringfleet.Outcome))
+func check(t *testing.T, err error) {
+	t.Helper()
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := run(t.Context(), io.Discard, strings.TrimPrefix(h.url, "ws://"), false); err == nil {
-		t.Error("two hosts on one address")
+}
+
+// program is a running instance of the example.
+type program struct {
+	address, api string
+	stop         func()
+}
+
+// start runs the example in the working directory.
+func start(t *testing.T) program {
+	t.Helper()
+	check(t, os.WriteFile("api-tokens", []byte("operator * "+operatorToken+"\n"), 0o600))
+	web, err := net.Listen("tcp", "127.0.0.1:0")
+	check(t, err)
+	api, err := net.Listen("tcp", "127.0.0.1:0")
+	check(t, err)
+	ctx, cancel := context.WithCancel(t.Context())
+	done := make(chan error, 1)
+	go func() { done <- serve(ctx, web, &ringfleet.APIConfig{Listener: api, TokensFile: "api-tokens"}) }()
+	stop := sync.OnceFunc(func() {
+		cancel()
+		if err := <-done; err != nil {
+			t.Error(err)
+		}
+	})
+	t.Cleanup(stop)
+	return program{address: web.Addr().String(), api: api.Addr().String(), stop: stop}
+}
+
+func (p program) dial(ctx context.Context, token string, options client.Options) (*client.Client, error) {
+	carrier := &client.WebSocket{URLs: []string{"ws://" + p.address}, Token: client.StaticToken(token)}
+	return client.Dial(ctx, carrier, options)
+}
+
+// get returns the status and the body of the response to a GET with one header.
+func get(ctx context.Context, t *testing.T, url, header, value string) (int, string) {
+	t.Helper()
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	check(t, err)
+	request.Header.Set(header, value)
+	request.Close = true
+	response, err := http.DefaultClient.Do(request)
+	check(t, err)
+	defer func() { _ = response.Body.Close() }()
+	body, err := io.ReadAll(response.Body)
+	check(t, err)
+	return response.StatusCode, string(body)
+}
+
+func (p program) bill(ctx context.Context, t *testing.T, token string) string {
+	t.Helper()
+	_, body := get(ctx, t, "http://"+p.address+"/bill", "X-Token", token)
+	return body
+}
+
+func TestCallIsBilledAcrossARestart(t *testing.T) {
+	t.Chdir(t.TempDir())
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	p := start(t)
+	rings := make(chan *client.Call, 1)
+	bob, err := p.dial(ctx, "bobs-token", client.Options{User: "bob", OnCall: func(c *client.Call) { rings <- c }})
+	check(t, err)
+	defer bob.Close()
+	alice, err := p.dial(ctx, "alices-token", client.Options{User: "alice"})
+	check(t, err)
+	defer alice.Close()
+
+	outgoing, err := alice.Call(ctx, "bob", client.CallOptions{})
+	check(t, err)
+	var incoming *client.Call
+	select {
+	case incoming = <-rings:
+	case <-ctx.Done():
+		t.Fatal("bob's device does not ring")
 	}
-	if err := h.stop(); err != nil {
-		t.Error(err)
+	if name := incoming.PeerProfile().Name; name != "Alice Adams" {
+		t.Errorf("bob sees the name %q", name)
+	}
+	check(t, incoming.Accept(ctx, ""))
+	check(t, incoming.Send("hello"))
+	_, err = outgoing.Receive(ctx)
+	check(t, err)
+	outgoing.HangUp("")
+
+	const oneCall = "calls: 1,"
+	for poll := time.Tick(10 * time.Millisecond); !strings.HasPrefix(p.bill(ctx, t, "alices-token"), oneCall); {
+		<-poll
+	}
+	alice.Close()
+	bob.Close()
+	p.stop()
+	p = start(t)
+	for token, want := range map[string]string{"alices-token": oneCall, "bobs-token": "calls: 0,", "": "sign in"} {
+		if got := p.bill(ctx, t, token); !strings.HasPrefix(got, want) {
+			t.Errorf("the bill for the token %q is %q, want %q", token, got, want)
+		}
+	}
+}
+
+func TestStrangersAreRefused(t *testing.T) {
+	t.Chdir(t.TempDir())
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	p := start(t)
+	if _, err := p.dial(ctx, "no-token", client.Options{User: "alice"}); !errors.Is(err, invitation.EndUnauthorized) {
+		t.Errorf("a login with an unknown token: %v", err)
+	}
+
+	mallory, err := p.dial(ctx, "mallorys-token", client.Options{User: "mallory"})
+	check(t, err)
+	defer mallory.Close()
+	_, err = mallory.Call(ctx, "bob", client.CallOptions{})
+	if refusal, ok := errors.AsType[*invitation.Refusal](err); !ok || refusal.Cause != "BLOCKED" {
+		t.Errorf("mallory's call to bob: %v", err)
+	}
+
+	url := "http://" + p.api + "/ringfleet.api.v1.ClusterService/GetCluster?encoding=json&message=%7B%7D"
+	for token, want := range map[string]int{operatorToken: http.StatusOK, "alices-token": http.StatusUnauthorized} {
+		if status, body := get(ctx, t, url, "Authorization", "Bearer "+token); status != want {
+			t.Errorf("the API answers the token %q with %d %s, want %d", token, status, body, want)
+		}
+	}
+}
+
+func TestBillKeepsTheHigherRank(t *testing.T) {
+	db, err := sql.Open("sqlite", filepath.Join(t.TempDir(), "bills.db"))
+	check(t, err)
+	defer func() { _ = db.Close() }()
+	_, err = db.Exec(createCalls)
+	check(t, err)
+	for _, step := range []struct {
+		name, id     string
+		rank, talkMs int64
+		oneSided     bool
+		want         string
+	}{
+		{"an estimate", "a", 2, 9000, false, "calls: 1, talk time: 9000 ms\n"},
+		{"its duplicate", "a", 2, 9000, false, "calls: 1, talk time: 9000 ms\n"},
+		{"its correction", "a", 3, 7000, false, "calls: 1, talk time: 7000 ms\n"},
+		{"the estimate again", "a", 2, 9000, false, "calls: 1, talk time: 7000 ms\n"},
+		{"a call that one side reports", "b", 1, 500, true, "calls: 1, talk time: 7000 ms\n"},
+		{"its confirmation", "b", 2, 500, false, "calls: 2, talk time: 7500 ms\n"},
+	} {
+		call := events.Data{Rank: step.rank, Caller: "alice", TalkMs: &step.talkMs, OneSided: step.oneSided}
+		body, err := json.Marshal(events.Message{ID: step.id, Data: call})
+		check(t, err)
+		check(t, bills{db}.Deliver(t.Context(), []events.Encoded{{Body: body}}))
+		request, response := httptest.NewRequest(http.MethodGet, "/bill", nil), httptest.NewRecorder()
+		request.Header.Set("X-Token", "alices-token")
+		bills{db}.ServeHTTP(response, request)
+		if got := response.Body.String(); got != step.want {
+			t.Errorf("after %s the bill is %q, want %q", step.name, got, step.want)
+		}
 	}
 }
