@@ -60,7 +60,7 @@ func (a API) SendGroup(
 	return a.GroupServiceClient.SendGroup(ctx, request)
 }
 
-// GetGroup returns the state of a group call, as a whole and for each callee, whether a server or a phone started it.
+// GetGroup returns the state of a team call, as a whole and for each callee, whether a server or a phone started it.
 // NOT_FOUND: it does not exist, or has been forgotten. Scope read.
 func (a API) GetGroup(
 	ctx context.Context, request *connect.Request[apipb.GetGroupRequest],

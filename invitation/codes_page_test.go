@@ -22,7 +22,7 @@ var reasonMeanings = [invitation.Reasons]string{
 	invitation.CallerOffline:      "accepted while the caller was away, and it was not back inside the accept window",
 	invitation.AcceptNotConfirmed: "accepted, but the caller's device did not confirm inside the accept window",
 	invitation.CalleeLost:         "confirmed, but the callee's device stayed away longer than the grace",
-	invitation.AnsweredElsewhere:  "another device of the callee accepted, or another callee of the group",
+	invitation.AnsweredElsewhere:  "another device of the callee accepted, or another callee of the team",
 	invitation.RejectedElsewhere:  "another device of the callee refused",
 	invitation.OutcomeForgotten:   "the server no longer knows how it ended",
 	invitation.CalleeBusy:         "the callee wants no calls at the moment: refused without ringing",

@@ -401,7 +401,7 @@ type Invitation struct {
 	Uuid string `protobuf:"bytes,17,opt,name=uuid,proto3" json:"uuid,omitempty"`
 	// With stage OFFERING: the callee has no connected device.
 	CalleeOffline bool `protobuf:"varint,18,opt,name=callee_offline,json=calleeOffline,proto3" json:"callee_offline,omitempty"`
-	// The name of the group call, which all its invitations share.
+	// The name of the call to a team, which all its invitations share.
 	Group string `protobuf:"bytes,19,opt,name=group,proto3" json:"group,omitempty"`
 	// A UUID of version 4 for CallKit and others (docs/clients/protocol.md). It cannot be passed in place of the id.
 	CallUuid string `protobuf:"bytes,20,opt,name=call_uuid,json=callUuid,proto3" json:"call_uuid,omitempty"`

@@ -3020,7 +3020,7 @@ type PastCall struct {
 	// The other user.
 	Peer      string `protobuf:"bytes,3,opt,name=peer,proto3" json:"peer,omitempty"`
 	ChannelId string `protobuf:"bytes,4,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
-	// The name of the group call, which all its invitations share.
+	// The name of the call to a team, which all its invitations share.
 	Group    string `protobuf:"bytes,5,opt,name=group,proto3" json:"group,omitempty"`
 	Accepted bool   `protobuf:"varint,6,opt,name=accepted,proto3" json:"accepted,omitempty"`
 	// The user was the callee, no device accepted or declined the call, and no other user of a group took it.

@@ -12,11 +12,14 @@ import (
 
 var goBlock = regexp.MustCompile("(?s)```go\n(.*?)```")
 
+const embeddingExamples = "examples/embed/main.go examples/platform/calls.go examples/platform/load_test.go " +
+	"example_test.go"
+
 // TestGoBlocks: the lines of each block of Go code in these pages appear in an example that runs, in the same order.
 func TestGoBlocks(t *testing.T) {
 	for page, example := range map[string]string{
 		"README.md":                  "example_test.go",
-		"docs/backends/embedding.md": "examples/platform/calls.go examples/platform/load_test.go example_test.go",
+		"docs/backends/embedding.md": embeddingExamples,
 		"docs/apps/go.md":            "internal/verify/e2e/manual_test.go",
 		"docs/apps/invitations.md":   "internal/verify/e2e/manual_invitations_test.go",
 	} {
@@ -88,6 +91,13 @@ func TestBackends(t *testing.T) {
 		if !strings.Contains(read(t, "docs/backends/backends.md"), "\n"+read(t, "examples/backends/"+file)+"```") {
 			t.Errorf("docs/backends/backends.md does not show examples/backends/%s as it is", file)
 		}
+	}
+}
+
+// TestEmbeddingProgram: the manual shows the whole program that the tests of examples/embed run.
+func TestEmbeddingProgram(t *testing.T) {
+	if !strings.Contains(read(t, "docs/backends/embedding.md"), "```go\n"+read(t, "examples/embed/main.go")+"```") {
+		t.Error("docs/backends/embedding.md does not show examples/embed/main.go as it is")
 	}
 }
 

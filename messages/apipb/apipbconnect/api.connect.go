@@ -404,7 +404,7 @@ type GroupServiceClient interface {
 	// SendGroup calls several users, from a device of the server named "api". The first to answer takes the call, and the
 	// others stop ringing. Repeating the request with the same key returns the same call. Scope call.
 	SendGroup(context.Context, *connect.Request[apipb.SendGroupRequest]) (*connect.Response[apipb.SendGroupResponse], error)
-	// GetGroup returns the state of a group call, as a whole and for each callee, whether a server or a phone started it.
+	// GetGroup returns the state of a team call, as a whole and for each callee, whether a server or a phone started it.
 	// NOT_FOUND: it does not exist, or has been forgotten. Scope read.
 	GetGroup(context.Context, *connect.Request[apipb.GetGroupRequest]) (*connect.Response[apipb.GetGroupResponse], error)
 	// ChangeGroup adds callees to a live call that SendGroup started, or removes callees from it. FAILED_PRECONDITION
@@ -490,7 +490,7 @@ type GroupServiceHandler interface {
 	// SendGroup calls several users, from a device of the server named "api". The first to answer takes the call, and the
 	// others stop ringing. Repeating the request with the same key returns the same call. Scope call.
 	SendGroup(context.Context, *connect.Request[apipb.SendGroupRequest]) (*connect.Response[apipb.SendGroupResponse], error)
-	// GetGroup returns the state of a group call, as a whole and for each callee, whether a server or a phone started it.
+	// GetGroup returns the state of a team call, as a whole and for each callee, whether a server or a phone started it.
 	// NOT_FOUND: it does not exist, or has been forgotten. Scope read.
 	GetGroup(context.Context, *connect.Request[apipb.GetGroupRequest]) (*connect.Response[apipb.GetGroupResponse], error)
 	// ChangeGroup adds callees to a live call that SendGroup started, or removes callees from it. FAILED_PRECONDITION

@@ -35,7 +35,7 @@ export interface Api {
    */
   sendGroup(request: SendGroupRequest, options?: RequestOptions): Promise<SendGroupResponse>;
   /**
-   * GetGroup returns the state of a group call, as a whole and for each callee, whether a server or a phone started it.
+   * GetGroup returns the state of a team call, as a whole and for each callee, whether a server or a phone started it.
    * NOT_FOUND: it does not exist, or has been forgotten. Scope read.
    */
   getGroup(request: GetGroupRequest, options?: RequestOptions): Promise<GetGroupResponse>;
@@ -193,7 +193,7 @@ export interface Invitation {
   uuid?: string;
   /** With stage OFFERING: the callee has no connected device. */
   calleeOffline?: boolean;
-  /** The name of the group call, which all its invitations share. */
+  /** The name of the call to a team, which all its invitations share. */
   group?: string;
   /** A UUID of version 4 for CallKit and others (docs/clients/protocol.md). It cannot be passed in place of the id. */
   callUuid?: string;
