@@ -149,7 +149,7 @@ func outage(nodes int) func(*fleet) {
 	}
 }
 
-// TestFleet prints, with -v and at full size, the figures in docs/operators/balancing.md. Otherwise it has only one
+// TestFleet prints, with -v and at full size, the figures in ADR 0029. Otherwise it has only one
 // change of a fleet of 50 nodes.
 func TestFleet(t *testing.T) {
 	for _, c := range []struct {
