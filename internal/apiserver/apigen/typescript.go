@@ -12,33 +12,19 @@ const (
 	columns         = 120
 )
 
-// laterServices are not in the interface Api, because programs may implement that interface.
-var laterServices = map[string]bool{"CallLimitService": true, "MemberService": true}
-
-// writeMethods writes the methods of the later services or of the others, and closes the interface.
-func writeMethods(out *protogen.GeneratedFile, s *schema, later bool) {
-	for _, method := range s.methods {
-		if laterServices[method.Parent.GoName] == later {
-			writeComment(out, "  ", s.text(method.Comments))
-			out.P(fmt.Sprintf("  %s(request: %s, options?: RequestOptions): Promise<%s>;",
-				methodName(method), method.Input.Desc.Name(), method.Output.Desc.Name()))
-		}
-	}
-	out.P("}")
-}
-
 func writeTypes(out *protogen.GeneratedFile, s *schema) {
 	out.P(generatedHeader)
 	out.P()
 	out.P(`import type { RequestOptions } from "./request.js";`)
 	out.P()
-	out.P("/** The procedures of the API. Responses leave out fields that are zero or empty. */")
-	out.P("export interface Api {")
-	writeMethods(out, s, false)
-	out.P()
-	out.P("/** What `createApi` returns. It gains methods, so implement `Api` in your own fakes. */")
-	out.P("export interface FullApi extends Api {")
-	writeMethods(out, s, true)
+	out.P("/** The procedures of the API, which `createApi` returns. Responses leave out fields that are zero or empty. */")
+	out.P("export interface FullApi {")
+	for _, method := range s.methods {
+		writeComment(out, "  ", s.text(method.Comments))
+		out.P(fmt.Sprintf("  %s(request: %s, options?: RequestOptions): Promise<%s>;",
+			methodName(method), method.Input.Desc.Name(), method.Output.Desc.Name()))
+	}
+	out.P("}")
 	for _, message := range s.messages {
 		out.P()
 		writeComment(out, "", s.text(message.Comments))

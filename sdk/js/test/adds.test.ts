@@ -9,7 +9,7 @@ let pass: (ms: number) => Promise<void>;
 beforeEach(() => void (pass = stopClock()));
 afterEach(() => mock.reset());
 
-const node = { ...lasting, maxMembers: 16, adds: true };
+const node = { ...lasting, maxMembers: 16 };
 const canceled = { outcome: "canceled", reason: "CALLER_CANCELED" };
 const local = (state: string, reason?: string) => ({ local: { state: `LOCAL_INVITATION_STATE_${state}`, reason } });
 

@@ -112,7 +112,7 @@ test("a caller opens its leg when the Send is answered, and names the confirmed 
   await say(confirm);
   assert.deepEqual([legs(), call.state, call.peerState], [[], "accepting", undefined]);
   await say(verdict);
-  assert.deepEqual(legs(), [{ peerDevice: "tablet", peerSeen: true, answered: true, busy: true }]);
+  assert.deepEqual(legs(), [{ peerDevice: "tablet", peerSeen: true, answered: true, busy: true, keepsTicket: true }]);
   const { outcome, reason } = await call.answered;
   assert.deepEqual([outcome, reason, call.state, call.peerState], ["accepted", undefined, "active", "connected"]);
 });
@@ -162,7 +162,7 @@ test("a callee is busy from its accept on, unless the app wants call waiting", a
     const known = { peerDevice: "tablet", peerSeen: true, ...(!callWaiting && { busy: true }) };
     assert.deepEqual(legs(), callWaiting ? [] : [{ ...known, takesEarlyOffer: true }]);
     await say(remote("ACCEPTED"));
-    assert.deepEqual(legs(), [{ ...known, answered: true }]);
+    assert.deepEqual(legs(), [{ ...known, answered: true, keepsTicket: true }]);
   }
 });
 
@@ -184,7 +184,7 @@ test("a hang-up after the confirm is sent together with the answer", async () =>
   assert.deepEqual([legs(), call.state], [[], "ending"]);
   await say(verdict);
   const end = { reason: "CALL_END_REASON_HUNG_UP", by: "SIDE_CALLER", text: "sorry" };
-  assert.deepEqual(legs(), [{ peerDevice: "tablet", answered: true, busy: true, end }]);
+  assert.deepEqual(legs(), [{ peerDevice: "tablet", answered: true, busy: true, keepsTicket: true, end }]);
   assert.deepEqual([call.outcome?.outcome, call.state], ["accepted", "ending"]);
 });
 
@@ -234,7 +234,7 @@ test("an end that is never settled is forgotten after five minutes", async () =>
   await view({ end: hungUp(undefined, 3) });
   assert.deepEqual([call.end?.by, legs().map(({ end }) => end?.talkMs)], ["server", [3]]);
   const reports = async () => {
-    await say({ welcome: { ...knowsCalls, user: "alice", tell: true } });
+    await say({ welcome: { ...knowsCalls, user: "alice" } });
     return legs().length;
   };
   await pass(299_000);
@@ -258,27 +258,14 @@ test("the app learns that the other side reconnects, and that it knows no calls"
   assert.deepEqual([call.peerState, call.state], ["unsupported", "active"]);
 });
 
-test("a node that knows no calls is sent none of their frames", async () => {
-  const { call, say, socket } = await ringing({}, {});
-  await say(confirm, verdict);
-  assert.deepEqual([call.peerState, await call.send("offer")], ["unsupported", false]);
-  await pass(200_000);
-  assert.deepEqual(await call.hangUp(), { reason: "HUNG_UP", by: "self", text: "", talkMs: 200_000 });
-  assert.ok(!socket().frames.some(({ leg, callMessage }) => leg ?? callMessage));
-});
-
-test("a call ends as lost after twice the grace without a node that knows calls", async () => {
-  for (const oldNode of [false, true]) {
-    const { call, socket, welcome } = await talking();
-    await pass(10_000);
-    await socket().lose();
-    await pass(1_000);
-    if (oldNode) await welcome({});
-    await pass(118_900);
-    assert.deepEqual([call.state, call.peerState], ["active", oldNode ? "reconnecting" : "connected"]);
-    await pass(100);
-    assert.deepEqual(call.end, { reason: "LOST", by: "self", text: "", talkMs: 10_000 });
-  }
+test("a call ends as lost after twice the grace without a node", async () => {
+  const { call, socket } = await talking();
+  await pass(10_000);
+  await socket().lose();
+  await pass(119_900);
+  assert.deepEqual([call.state, call.peerState], ["active", "connected"]);
+  await pass(100);
+  assert.deepEqual(call.end, { reason: "LOST", by: "self", text: "", talkMs: 10_000 });
 });
 
 test("sleep counts as time without a connection, but a change of the clock does not", async () => {

@@ -115,17 +115,15 @@ test("who is online", async () => {
   await assert.rejects(client.online("bob"), code("UNAVAILABLE", /node/));
 });
 
-test("queries wait for a node that is busy, end with the session, and name what an older node lacks", async () => {
+test("queries wait for a node that is busy, and end with the session", async () => {
   const { client, login } = world();
   const socket = await login({ maxMissedCalls: 100 });
-  await assert.rejects(client.doNotDisturb(), code("UNAVAILABLE", /too old/));
   const missed = client.missedCalls();
   const { requestId } = socket.take()[0]!.queryMissed!;
   await socket.say({ missed: { requestId, error: "INVITATION_API_CALL_ERROR_UNAVAILABLE", retryAfterMs: 500 } });
   await advance(500);
   assert.deepEqual(socket.take(), [{ queryMissed: { requestId, byUser: true } }]);
-  const reasons = ["ANSWERED_ELSEWHERE", "EXPIRED", "REJECTED_ELSEWHERE"]; // an older node lists them all
-  const calls = reasons.map((reason) => ({ invitationId: reason, caller: "bob", reason: `REASON_${reason}` }));
+  const calls = [{ invitationId: "i", caller: "bob", reason: "REASON_EXPIRED" }];
   await socket.say({ missed: { requestId, calls } });
   assert.deepEqual(
     (await missed).map(({ reason }) => reason),

@@ -96,10 +96,6 @@ declare function toast(text: string): void;
       "ringfleet/server": ["../../src/server.ts"],
       "ringfleet/webrtc": ["../../src/webrtc.ts"],
       "ringfleet/ui": ["../../src/ui.ts"],
-      "ringfleet/crossing": ["../../src/crossing.ts"],
-      "ringfleet/group": ["../../src/group.ts"],
-      "ringfleet/busy": ["../../src/busy.ts"],
-      "ringfleet/missed": ["../../src/missed.ts"],
     },
   };
   writeFileSync(join(folder, "tsconfig.json"), JSON.stringify({ compilerOptions, include: ["*.ts", "*.tsx"] }));

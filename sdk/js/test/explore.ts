@@ -160,8 +160,7 @@ const actionsIn = (now: World, caller: boolean, views: readonly View[]): Action[
       invitations.receive({ retell: { invitationId, side: caller ? "SIDE_CALLER" : "SIDE_CALLEE" } }),
     pass(2500),
     pass(31_000),
-    ({ invitations }) => invitations.welcomed(true, false),
-    ({ invitations }) => invitations.welcomed(false, true),
+    ({ invitations }) => invitations.welcomed(),
     ({ invitations }) => invitations.endAll(),
     ({ invitations }) => invitations.endAll("CALLER_CANCELED"),
   ];

@@ -61,13 +61,12 @@ test("a message fails at once unless the node's error is temporary", async () =>
   await failed;
 });
 
-test("a message needs valid arguments, a session and a node that knows messages", async () => {
+test("a message needs valid arguments and a session", async () => {
   const { client, login } = world();
   await assert.rejects(client.sendMessage("bob", "1"), { code: "NOT_LOGGED_IN" });
   const socket = await login({ maxMessageBytes: 10 });
   await assert.rejects(client.sendMessage("alice", "1"), { code: "INVALID_ARGUMENT" });
   await assert.rejects(client.sendMessage("bob", "12345678901"), { cause: "MESSAGE_TEXT" });
-  await assert.rejects(client.sendMessage("bob", "1"), { code: "UNAVAILABLE" });
   assert.deepEqual(socket.take(), []);
 
   const other = await device();

@@ -69,6 +69,6 @@ test("recent calls list both directions, and need a node with a history", async 
 
 test("a call without a peer on the wire has an empty peer", async () => {
   const ask = () => Promise.resolve({ calls: [{ invitationId: "1", side: "SIDE_CALLEE" }] } as never);
-  const [missed, recent] = [await queryMissed(ask, { timeoutMs: 1 }), await queryHistory(ask, undefined, 1)];
+  const [missed, recent] = [await queryMissed(ask, 1), await queryHistory(ask, undefined, 1)];
   assert.deepEqual([missed[0]?.peer, recent.calls[0]?.peer], ["", ""]);
 });

@@ -340,8 +340,6 @@ test("what ringfleet does not do says so", async () => {
   for (const call of [channel.join, channel.sendMessage, channel.getMembers, client.getChannelAttributes])
     await rejects(call(), 1, /\w+\(\) is not supported: ringfleet has no channels/);
   await rejects(client.setLocalUserAttributes({}), 1, /setLocalUserAttributes.*back end/);
-  await login(client);
-  await rejects(client.sendMessageToPeer({ text: "hang up" }, "2222"), 1, /too old/);
 });
 
 const withCalls = { callGraceMs: 60_000, maxMessageBytes: 32_768 };

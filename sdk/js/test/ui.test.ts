@@ -173,16 +173,14 @@ describe("the element", { concurrency: 2, timeout: 600_000 }, () => {
     await press(lena, "Turn camera off");
     await until(async () => !(await mike.evaluate(hasPicture)), "the picture is black");
 
-    // A report describes only its sender, whatever it contains.
+    // A malformed report changes nothing.
     await mike.evaluate(() => plainCall.send("null"));
-    await mike.evaluate(() => plainCall.send('{"webrtc":"devices","microphone":false,"camera":true,"screen":{}}'));
+    await mike.evaluate(() => plainCall.send('{"webrtc":"devices","screen":{}}'));
+    await mike.evaluate(() => plainCall.mute(true));
     await shows(lena, "Muted");
-    await mike.evaluate(() => void plainCall.on("message", (text) => (document.title += text)));
     await uses(lena, "audio");
     await press(lena, "Turn camera on");
     await holds(mike, hasPicture);
-    // An older element depends on this message.
-    await holds(mike, () => document.title.includes('{"webrtc":"devices","microphone":true,"camera":true,'));
 
     // An app without the element has only the seat.
     await plays(lena);

@@ -127,8 +127,8 @@ export interface Client {
   /**
    * Logs in, and tries again while no node can be reached or the token function fails. The event `connection` reports
    * each failure with the state `connecting`, and the console gets each new cause. A page or an app waits until the
-   * login succeeds. In Node.js the first failure after 15 s rejects the promise, so that a script with a wrong URL
-   * ends.
+   * login succeeds. In Node.js the client tries for at least 15 s. When an attempt fails after that time, the promise
+   * rejects with that attempt's error, so that a script with a wrong URL ends.
    *
    * Rejects with a {@link RingfleetError} if the node rejects the login for good, for example as UNAUTHORIZED.
    * Aborting `signal` gives up the login. After a successful login the client reconnects by itself. During a session it
@@ -226,7 +226,7 @@ export interface Client {
   markMissedCallsSeen(calls: readonly Pick<MissedCall, "endedAt">[]): Promise<void>;
   /**
    * Deletes up to 100 calls from the missed and recent calls, for all devices of the user. It rejects with UNAVAILABLE
-   * if the node is too old for that.
+   * if the node keeps no calls.
    */
   deleteCalls(ids: readonly string[]): Promise<void>;
   /** Like `deleteCalls`, for all calls up to a time. Pass the `endedAt` of the newest call that you show. */
@@ -253,11 +253,10 @@ export interface Client {
   on<E extends keyof ClientEvents>(event: E, listener: (...args: ClientEvents[E]) => void): () => void;
 }
 
-/** The options of an invitation, including the options that make it part of a group. */
+/** The options of an invitation, including the options that make it part of a call to several users. */
 interface Terms extends Omit<GroupOptions, "open"> {
   group?: string;
   conference?: boolean;
-  addTo?: string;
   /** The invitation begins an open call. */
   opensCall?: boolean;
   /** Called when this client confirms an accept, before anything else happens. It may be called again. */
@@ -425,7 +424,6 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
   const phone = newPhone({
     ...crossingHost,
     ...callOptions,
-    inviteGuest: (guest, terms): OutgoingInvitation => invite(guest, terms),
     changed: () => events.emit("change"),
     turnedAway: (call) => events.emit("turnedAway", call),
   });
@@ -450,7 +448,6 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
       group,
       video: !!terms.video || undefined,
       conference: !!terms.conference || undefined,
-      addTo: terms.addTo,
       open: terms.opensCall,
     };
     const call = session.invitations.invite(callee, content, channelId, timers, wait, error, more, phone.hangingUp());
@@ -574,9 +571,10 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     registerPush: pushes.register,
     unregisterPush: pushes.unregister,
     sendMessage: messages.send,
-    invite(callee, terms) {
-      warnOfUnknownOptions("invite", terms, [...inviteOptions, "group", "confirm"]);
-      return invite(callee, terms);
+    invite(callee, given = {}) {
+      warnOfUnknownOptions("invite", given, inviteOptions);
+      const { video, content, channelId, expireMs, noResponseMs, signal } = given;
+      return invite(callee, { video, content, channelId, expireMs, noResponseMs, signal });
     },
     inviteGroup(callees, given = {}) {
       warnOfUnknownOptions("inviteGroup", given, [...inviteOptions, "open"]);
@@ -595,7 +593,7 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
       await doNotDisturb(countDown(ms, response));
     },
     doNotDisturb: () => doNotDisturb(),
-    missedCalls: () => queryMissed(asker("missedCalls()"), { byUser: true, timeoutMs: missedTimeoutMs }),
+    missedCalls: () => queryMissed(asker("missedCalls()"), missedTimeoutMs),
     markMissedCallsSeen: (calls) => markSeen(asker("markMissedCallsSeen()"), calls, missedTimeoutMs),
     deleteCalls: (ids) => deleteCalls(asker("deleteCalls()"), ids, missedTimeoutMs),
     clearCallLog: (until) => clearCallLog(asker("clearCallLog()"), until, missedTimeoutMs),

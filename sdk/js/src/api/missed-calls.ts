@@ -26,32 +26,27 @@ export interface MissedCall extends CallDetails {
   readonly members?: readonly PastMember[];
 }
 
-/**
- * Returns the calls that no device of the user has answered. Without `byUser` it returns the calls that this device has
- * not answered.
- */
+/** Returns the calls that no device of the user has answered. */
 export async function queryMissed(
   ask: (query: Query) => Promise<MissedAnswer>,
-  { byUser, timeoutMs }: { byUser?: true; timeoutMs: number },
+  timeoutMs: number,
 ): Promise<MissedCall[]> {
   const { calls = [] } = await ask({
-    frame: (requestId) => ({ queryMissed: { requestId, byUser } }),
+    frame: (requestId) => ({ queryMissed: { requestId, byUser: true } }),
     unsupported: (welcome) => !welcome.maxMissedCalls && "this node keeps no calls",
     timeoutMs,
     patient: true,
   });
-  return calls
-    .map((call) => ({
-      id: call.invitationId,
-      peer: (call.caller as string | undefined) ?? "", // a node may omit an erased user
-      channelId: call.channelId ?? "",
-      reason: plain(call.reason),
-      endedAt: new Date(Number(call.endedTimeMs ?? 0)),
-      ...detailsOf(call.callerName, call.callerPicture, call.video),
-      ...(call.seen && { seen: true }),
-      ...membersOf(call.members),
-    }))
-    .filter(({ reason }) => !byUser || !reason.endsWith("_ELSEWHERE")); // older nodes ignore byUser
+  return calls.map((call) => ({
+    id: call.invitationId,
+    peer: (call.caller as string | undefined) ?? "", // a node may omit an erased user
+    channelId: call.channelId ?? "",
+    reason: plain(call.reason),
+    endedAt: new Date(Number(call.endedTimeMs ?? 0)),
+    ...detailsOf(call.callerName, call.callerPicture, call.video),
+    ...(call.seen && { seen: true }),
+    ...membersOf(call.members),
+  }));
 }
 
 /** Marks the user's missed calls as seen, up to the newest of `calls`. */
@@ -66,7 +61,7 @@ export async function markSeen(
   if (!newest) return;
   await ask({
     frame: (requestId) => ({ queryMissed: { requestId, byUser: true, markSeenMs: `${newest}` } }),
-    unsupported: (welcome) => !welcome.missedSeen && "this node is too old to mark missed calls as seen",
+    unsupported: (welcome) => !welcome.missedSeen && "this node keeps no calls",
     timeoutMs,
     patient: true,
   });
@@ -74,7 +69,7 @@ export async function markSeen(
 
 const deletion = (fields: { deleteIds?: string[]; clearUntilMs?: string }, timeoutMs: number): Query => ({
   frame: (requestId) => ({ queryMissed: { requestId, ...fields } }),
-  unsupported: (welcome) => !welcome.deletesCalls && "this node is too old to delete calls, or keeps none",
+  unsupported: (welcome) => !welcome.deletesCalls && "this node keeps no calls",
   timeoutMs,
   patient: true,
 });

@@ -1,6 +1,6 @@
 /**
- * The users whom one call adds (docs/clients/protocol-groups.md, "Adding a user"). The node rings for the call. On an
- * older node, and at the start of an open call, this device has its own invitations.
+ * The users whom one call adds (docs/clients/protocol-groups.md, "Adding a user"). The node rings for the call. Only
+ * at the start of an open call does this device have its own invitations.
  *
  * @module
  */
@@ -11,7 +11,7 @@ import { newNodeAdd, stopRing } from "./node-add.js";
 import type { NodeAdd } from "./node-add.js";
 import { takeBack } from "./take-back.js";
 import { checkTerms } from "../invitations/invitation.js";
-import type { Invitation, InviteOptions, OutgoingInvitation } from "../invitations/invitation.js";
+import type { Invitation, OutgoingInvitation } from "../invitations/invitation.js";
 import { randomKey } from "../invitations/table.js";
 import type { Session } from "../session/session.js";
 import { checkId } from "../wire/check.js";
@@ -22,7 +22,6 @@ import type { Failed, Outcome, Reason } from "../wire/outcome.js";
 
 export interface AddsHost {
   readonly session: Session;
-  readonly inviteGuest: (user: string, terms: InviteOptions & { addTo: string }) => OutgoingInvitation;
   /** Returns a promise if a new ring has to wait, because its callee may still be busy with this device. */
   hangingUp(): Promise<unknown> | undefined;
 }
@@ -74,11 +73,14 @@ export function newAdds(host: AddsHost) {
 
   const invitationsTo = (user: string) => Array.from(invitations).filter(({ peer }) => peer === user);
 
-  const invite = ({ id: addTo, video, channelId }: Call, user: string, options: AddOptions) => {
-    const { content, expireMs, noResponseMs, signal } = options;
-    const invitation = host.inviteGuest(user, { content, expireMs, noResponseMs, signal, addTo, video, channelId });
-    adopt(invitation);
-    return invitation.ended;
+  const needGroups = (method: string) => {
+    if (session.hasGroups()) return;
+    throw new RingfleetError(
+      "FORBIDDEN",
+      `${method} needs the client's option groups`,
+      undefined,
+      "GROUPS_UNSUPPORTED",
+    );
   };
 
   const ring = async (call: Call, user: string, options: AddOptions, transfer?: true): Promise<Outcome> => {
@@ -126,7 +128,8 @@ export function newAdds(host: AddsHost) {
     async add(call: Call, user: string, options: AddOptions = {}): Promise<CallOutcome> {
       warnOfUnknownOptions("add", options, [...ringOptions, "consulted"]);
       needActive(call, "add");
-      const result = await (session.knowsAdds() ? ring : invite)(call, user, options);
+      needGroups("add");
+      const result = await ring(call, user, options);
       if (result.outcome === "accepted") await arrival(call, user);
       if (result.outcome !== "failed") return result;
       if (causes.includes(result.cause ?? "")) throw errorOf(result);
@@ -137,10 +140,7 @@ export function newAdds(host: AddsHost) {
     async transfer(call: Call, user: string, options: TransferOptions = {}): Promise<void> {
       warnOfUnknownOptions("transfer", options, ringOptions);
       needActive(call, "transfer");
-      if (!session.knowsAdds()) {
-        const message = "a transfer needs the client's option groups, and a node that knows transfers";
-        throw new RingfleetError("FORBIDDEN", message, undefined, "GROUPS_UNSUPPORTED");
-      }
+      needGroups("transfer");
       const result = await ring(call, user, options, true);
       if (result.outcome === "failed") throw errorOf(result);
       if (result.outcome === "accepted") {
@@ -158,7 +158,7 @@ export function newAdds(host: AddsHost) {
       if (call.state !== "active") return;
       const own = [...invitationsTo(user), ...Array.from(nodeAdds).filter((add) => add.user === user)];
       own.forEach((add) => void add.cancel());
-      if (!own.length && session.knowsAdds()) stopRing(session, call, { invitationId: call.id, user });
+      if (!own.length && session.hasGroups()) stopRing(session, call, { invitationId: call.id, user });
     },
   };
 }

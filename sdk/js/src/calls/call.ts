@@ -4,11 +4,10 @@
  * @module
  */
 
-import type { DeprecatedInviteOptions } from "../invitations/deprecated.js";
 import type { Invitation, InviteOptions } from "../invitations/invitation.js";
 import type { Accepted, Canceled, Failed, Refused } from "../wire/outcome.js";
 
-export interface CallOptions extends Omit<InviteOptions, keyof DeprecatedInviteOptions> {
+export interface CallOptions extends InviteOptions {
   /** Aborting this signal hangs up the call. */
   signal?: AbortSignal;
   /** All callees may join, leave and return while the call lasts. It needs the client's option `groups`. */
@@ -109,7 +108,7 @@ export interface CallRoom {
 export type CallState = "sending" | "ringing" | "accepting" | "active" | "ending" | "ended";
 
 /**
- * The state of the other side of an active call. `unsupported` means that the other side or the server supports only
+ * The state of the other side of an active call. `unsupported` means that the other side's app uses only
  * invitations. In that case messages do not arrive, and the call lasts until this side hangs up.
  */
 export type PeerState = "connected" | "reconnecting" | "unsupported";
@@ -264,7 +263,7 @@ export interface CallBase {
   /**
    * Stops the ring of this call's transfer. The call then rings here as a new call with `returned`. Rejects with the
    * `code` `ALREADY_ACCEPT` if the other user has taken the call, `ALREADY_END` if nobody waits, and `TIMEOUT` after
-   * 15 s. The `cause` is `NO_SUCH_CALL` if `transfer` has not succeeded, and `GROUPS_UNSUPPORTED` on an older node.
+   * 15 s. The `cause` is `NO_SUCH_CALL` if `transfer` has not succeeded.
    */
   takeBack(): Promise<void>;
   /** Stops the ring of a member who is `cancelable`. It does nothing for other users, and after the end. */

@@ -57,12 +57,12 @@ interface Pending {
 const listTimeoutMs = 30_000;
 
 const errors: Record<string, [code: string, message: string]> = {
-  NOT_JOINABLE: ["FORBIDDEN", "both apps need the option joinable, and nodes that know it"],
+  NOT_JOINABLE: ["FORBIDDEN", "both apps need the option joinable"],
   SEND_RATE: ["LIMIT_EXCEEDED", "this user calls and joins too fast"],
   CALL_MOVED: ["NOT_FOUND", "another device has just taken over the call"],
   CALL_FULL: ["LIMIT_EXCEEDED", "the call has no free seat"],
   MEMBER_REMOVED: ["FORBIDDEN", "the back end has removed the user from this call"],
-  GROUPS_UNSUPPORTED: ["FORBIDDEN", "a group call needs the client's option groups, and a node that knows it"],
+  GROUPS_UNSUPPORTED: ["FORBIDDEN", "a group call needs the client's option groups"],
 };
 
 function joinError(cause: string) {
@@ -101,22 +101,11 @@ export function newJoins(host: JoinsHost) {
 
   const isHere = (ids: string[]) => own(ids)?.state === "active" || !!joining(ids);
 
-  const query = () =>
-    host
-      .ask({
-        frame: (requestId) => ({ queryCalls: { requestId } }),
-        unsupported: ({ maxAbsenceMs }) => !maxAbsenceMs && "this node cannot list ongoing calls",
-        timeoutMs: listTimeoutMs,
-        patient: true,
-      })
-      .then(
-        ({ calls = [] }) => calls,
-        (error: unknown) => {
-          const node = session.welcome();
-          if (node && !node.maxAbsenceMs) return [];
-          throw error;
-        },
-      );
+  const query = async () => {
+    const frame = (requestId: string) => ({ queryCalls: { requestId } });
+    const { calls = [] } = await host.ask({ frame, timeoutMs: listTimeoutMs, patient: true });
+    return calls;
+  };
 
   const askFor = (seat: Seat) =>
     new Promise<Call>((resolve, reject) => {
@@ -172,11 +161,10 @@ export function newJoins(host: JoinsHost) {
       if (view.joinError) join.waiters.forEach((waiter) => waiter.reject(joinError(view.joinError!)));
       else admitted(join, view);
     },
-    welcomed({ callGraceMs = 0, maxAbsenceMs }) {
+    welcomed({ callGraceMs = 0 }) {
       [graceMs, giveUpAt] = [callGraceMs, 0];
-      if (!maxAbsenceMs) failAll(joinError("NOT_JOINABLE"));
       pending.forEach(({ leg }) => session.send({ leg }));
-      if (!host.joinable() || !maxAbsenceMs) return;
+      if (!host.joinable()) return;
       // If the call has ended or moved meanwhile, the page just has no call.
       for (const seat of takeNote<Seat>(session.user()))
         askFor({ ...seat, afterReload: true }).then(host.rejoined, () => undefined);

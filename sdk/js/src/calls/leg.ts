@@ -56,7 +56,7 @@ export interface Leg {
   changed: boolean;
   /** The call grace of the last node to which the leg was sent, or 0 if it was never sent. */
   graceMs: number;
-  /** How long that node keeps a call with media; 0 if it knows neither media, hold nor joins. */
+  /** How long that node keeps a call with media. */
   maxAbsenceMs: number;
   /** The time since which the leg cannot be sent, and for how long the device has slept meanwhile. */
   awayAt: number;
@@ -231,7 +231,7 @@ export function applyView(leg: Leg, view: LegView, now: number, peerJoined: () =
     leg.canAdd = view.canAdd;
     const { url = "", token = "" } = view.room ?? {};
     if (view.room && (url !== leg.room?.url || token !== leg.room.token)) leg.room = { url, token };
-    if (leg.maxAbsenceMs) leg.maxTalkMs = view.maxTalkMs;
+    leg.maxTalkMs = view.maxTalkMs;
     return;
   }
   if (leg.end && leg.waitUntil) leg.end = { ...leg.end, talkMs: view.end.talkMs }; // both sides get the same time
@@ -241,8 +241,8 @@ export function applyView(leg: Leg, view: LegView, now: number, peerJoined: () =
 }
 
 /**
- * Records that the leg cannot be sent, because the connection is lost or its node does not support calls. sleptMs is
- * how long the device has slept, with its clock paused, since this function last ran.
+ * Records that the leg cannot be sent, because the connection is lost. sleptMs is how long the device has slept,
+ * with its clock paused, since this function last ran.
  */
 export function markAway(leg: Leg, since: number, sleptMs: number): void {
   if (!leg.graceMs) return;
@@ -253,7 +253,7 @@ export function markAway(leg: Leg, since: number, sleptMs: number): void {
 /** Returns when a leg that cannot be sent ends as lost, and until when it has had a node or media by then. */
 export function loss({ awayAt, sleptMs, graceMs, maxAbsenceMs, media }: Leg): { at: number; contact: number } {
   if (!awayAt) return { at: Infinity, contact: Infinity };
-  if (!maxAbsenceMs || !hasConnected(media)) return { at: awayAt + 2 * graceMs - sleptMs, contact: awayAt };
+  if (!hasConnected(media)) return { at: awayAt + 2 * graceMs - sleptMs, contact: awayAt };
   const latest = awayAt + maxAbsenceMs - sleptMs;
   const contact = Math.max(awayAt, media.state === "connected" ? latest : media.since);
   return { at: Math.min(contact + graceMs, latest), contact };
@@ -261,7 +261,7 @@ export function loss({ awayAt, sleptMs, graceMs, maxAbsenceMs, media }: Leg): { 
 
 /** Ends an answered leg, because a Logout alone would make its seat wait for a new leg. */
 export function logOut(leg: Leg, now: number): void {
-  if (leg.answeredAt && leg.maxAbsenceMs && !leg.end) setEnd(leg, ownEnd(leg, "LOGGED_OUT", now), now);
+  if (leg.answeredAt && !leg.end) setEnd(leg, ownEnd(leg, "LOGGED_OUT", now), now);
 }
 
 /**
@@ -285,7 +285,7 @@ export function followQuality(leg: Leg, now: number): void {
   const quality = (leg.quality ??= newQuality(now));
   const before = quality.reason;
   updateQuality(quality, heard(leg), leg.media.microphone, silenceOf(leg.media), now);
-  if (quality.reason !== before && leg.maxAbsenceMs) leg.changed = true;
+  if (quality.reason !== before) leg.changed = true;
 }
 
 /** Applies the time limits that have passed. Returns the next deadline. */
@@ -316,7 +316,6 @@ export function takeChange(leg: Leg, node: Welcome): boolean {
 
 /** Returns the leg's frame. `seat` has the fields of a joinable leg. */
 export function frameOf(leg: Leg, seat: Partial<LegFrame>, now: number): LegFrame {
-  const lasts = !!leg.answeredAt && !!leg.maxAbsenceMs;
   const until = leg.endedAt || now;
   const quality = leg.quality && qualityField(leg.quality, until);
   return {
@@ -332,7 +331,7 @@ export function frameOf(leg: Leg, seat: Partial<LegFrame>, now: number): LegFram
     end: leg.end,
     takesEarlyOffer: (!leg.caller && isUnanswered(leg)) || undefined,
     group: leg.roster && groupField(leg.roster),
-    ...(lasts && {
+    ...(!!leg.answeredAt && {
       keepsTicket: true,
       ticket: leg.ticket,
       ...mediaFields(leg.media, leg.answeredAt),
@@ -346,10 +345,10 @@ export function frameOf(leg: Leg, seat: Partial<LegFrame>, now: number): LegFram
 export const finalEnd = (leg: Leg): LegEnd | undefined => (leg.waitUntil ? undefined : leg.end);
 
 /** The state of the other side of an answered leg; undefined while it is not known. */
-export function peerStateOf(leg: Leg, nodeKnowsCalls: boolean): PeerState | undefined {
+export function peerStateOf(leg: Leg): PeerState | undefined {
   const { roster } = leg;
   if (roster) return (["connected", "reconnecting"] as const).find((is) => roster.members.some((m) => m.state === is));
   const stream = peerStream(leg);
-  if (stream) return stream.connected && nodeKnowsCalls ? "connected" : "reconnecting";
-  return leg.unsupported || !nodeKnowsCalls ? "unsupported" : undefined;
+  if (stream) return stream.connected ? "connected" : "reconnecting";
+  return leg.unsupported ? "unsupported" : undefined;
 }

@@ -59,7 +59,7 @@ export interface LiveCall {
   receiveMessage(message: CallMessage): void;
   /** Whether the call waits for the node to acknowledge a message or a hang-up. */
   waiting(): boolean;
-  /** The leg of an answered call, if a node supports calls. */
+  /** The leg of an answered call, if a node knows it. */
   answeredLeg(): LegFrame | undefined;
   /** The times at which the node may give up the answered call of this disconnected device. */
   deadlines(): number[];
@@ -164,8 +164,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
   let shownMedia = media.state;
   let limit: { ms?: number; endsAt?: Date } = {};
 
-  /** The call grace of the connection's node; 0 without a connection, or if the node does not support calls. */
-  const grace = () => session.welcome()?.callGraceMs || 0;
+  const isOnline = () => !!session.welcome();
 
   /** Returns the branch whose accept a caller has confirmed, unless the call is open to all its callees. */
   const confirmedBranch = () => branches.find(({ leg, record }) => leg.caller && record.confirmed && !leg.roster);
@@ -173,7 +172,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
   const early = newEarly(
     () => (confirmedBranch() || hungUp ? [] : branches.map(({ leg }) => leg)),
     (leg, peerLegId, earlyOffer) => {
-      if (!grace() || session.limits.pace(measure(earlyOffer))) return false;
+      if (!isOnline() || session.limits.pace(measure(earlyOffer))) return false;
       session.send({ callMessage: { invitationId: leg.id, peerLegId, earlyOffer } });
       return true;
     },
@@ -212,7 +211,8 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
 
   const sendInStream = (leg: Leg, peer: string | undefined, stream: Stream, fields?: CallMessage) => {
     const ack = streams.takeAck(stream) || undefined;
-    if (grace()) session.send({ callMessage: { invitationId: leg.id, peer, peerLegId: stream.legId, ack, ...fields } });
+    if (isOnline())
+      session.send({ callMessage: { invitationId: leg.id, peer, peerLegId: stream.legId, ack, ...fields } });
   };
 
   const sendMessages = (leg: Leg, peer: string | undefined, { stream, mail: outbox }: Link) => {
@@ -273,7 +273,8 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     const next = legs.advance(leg, now());
     if (next) wakeAt(next);
     if (leg.end) sendAcks(leg, Infinity);
-    if (grace() && legs.takeChange(leg, session.welcome()!)) {
+    const node = session.welcome();
+    if (node && legs.takeChange(leg, node)) {
       host.route(id, live);
       session.send({ leg: frameOf(leg) });
     }
@@ -302,7 +303,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     answered.resolve(outcome);
   };
 
-  /** An older node does not say which rings this device can cancel. */
+  /** An open call has no roster at first, so only this device knows which rings it can cancel. */
   const markCancelable = (member: Member): Member =>
     member.state === "ringing" && adds.invites(member.user) ? { ...member, cancelable: true } : member;
 
@@ -344,8 +345,8 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
   /** Tells the application what has changed. */
   const show = () => {
     const { leg } = main;
-    if (leg.answeredAt && !leg.end && session.welcome()) {
-      const next = legs.peerStateOf(leg, grace() > 0);
+    if (leg.answeredAt && !leg.end && isOnline()) {
+      const next = legs.peerStateOf(leg);
       if (next && next !== peerState) events.emit("peer", (peerState = next));
     }
     const final = outcome && legs.finalEnd(leg);
@@ -385,13 +386,13 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
   const update = () => {
     open.forEach(updateLeg);
     if (!outcome) decideOutcome();
-    if (grace()) sendAllMessages();
+    if (isOnline()) sendAllMessages();
     open.forEach(({ leg }) => sendAcks(leg, now()));
     updateEarly();
     if (main.leg.end) adds.end(plain(main.leg.end.reason) === "LOGGED_OUT" ? "CALLER_LOGGED_OUT" : "CALLER_CANCELED");
     if (!end) show();
     if (end && !open.size) host.done(live);
-    else if (grace() && live.waiting()) session.checkLiveness();
+    else if (isOnline() && live.waiting()) session.checkLiveness();
   };
 
   /** Calls the listeners in a later microtask. A message leaves the inbox only when there is a listener for it. */
@@ -419,7 +420,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     const reported = () => JSON.stringify([{ ...media, silence: silenceOf(media) }, legs.heard(leg)]);
     const before = reported();
     change();
-    if (reported() !== before && outcome && leg.maxAbsenceMs) leg.changed = true;
+    if (reported() !== before && outcome) leg.changed = true;
     update();
   };
 
@@ -432,7 +433,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
   };
 
   /** Whether this is an open call that goes on without this user, so that its first invitations may ring on. */
-  const goesOn = () => call.open && session.knowsAdds() && members.filter(isSeated).length > 1;
+  const goesOn = () => call.open && members.filter(isSeated).length > 1;
 
   const legOf = (id: string | undefined) => Array.from(open).find(({ leg }) => leg.id === id)?.leg;
 

@@ -38,7 +38,6 @@ export const sendAdd = (
 ): Promise<AddState> =>
   session.queries.ask<AddState>({
     frame: (requestId) => ({ add: { requestId, ...frame() } }),
-    unsupported: ({ adds }) => !adds && "this node is too old to ring for a call",
     timeoutMs,
     patient: "unless limited",
     withdrawn,

@@ -56,8 +56,6 @@ export function newPeerMessages(session: Session, host: PeerMessagesHost) {
   const lastReceived = new Map<string, number>();
 
   const failure = (first: Outgoing) => {
-    const welcome = session.welcome();
-    if (welcome && !welcome.callGraceMs) return new RingfleetError("UNAVAILABLE", "this node is too old for messages");
     if (!due(first.until)) return undefined;
     return first.error ?? new RingfleetError("TIMEOUT", "no device of the user has confirmed the message in time");
   };

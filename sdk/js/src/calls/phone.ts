@@ -26,7 +26,6 @@ export interface PhoneHost extends Omit<CrossingHost, "join"> {
   readonly session: Session;
   readonly callWaiting: boolean;
   readonly joinable: () => boolean;
-  readonly inviteGuest: CallHost["inviteGuest"];
   /** The list of calls, or one of the calls, has changed. */
   changed(): void;
   turnedAway(call: TurnedAway): void;
@@ -109,7 +108,6 @@ export function newPhone(host: PhoneHost) {
     callWaiting: host.callWaiting,
     recordOf: host.recordOf,
     joinable: host.joinable,
-    inviteGuest: host.inviteGuest,
     hangingUp,
     route: (id, live) => byId.set(id, live),
     unroute: (id, live) => byId.get(id) === live && byId.delete(id),
@@ -194,9 +192,7 @@ export function newPhone(host: PhoneHost) {
       // leg.
       else if (messageError?.error?.endsWith("NOT_FOUND")) live.apply(reportAgain);
     },
-    welcomed({ callGraceMs }) {
-      all.forEach((live) => live.apply(callGraceMs ? reportAgain : (leg) => markAway(leg, now(), 0)));
-    },
+    welcomed: () => all.forEach((live) => live.apply(reportAgain)),
     disconnected(since, sleptMs) {
       all.forEach((live) => live.apply((leg) => markAway(leg, since, sleptMs)));
     },

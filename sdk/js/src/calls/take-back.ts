@@ -5,13 +5,9 @@
  */
 
 import { sendAdd } from "./node-add.js";
-import { ended, readView, State } from "../invitations/machine.js";
 import type { Session } from "../session/session.js";
 import type { AddFrame } from "../wire/frames.js";
 import { RingfleetError } from "../wire/outcome.js";
-
-const unsupported = (): RingfleetError =>
-  new RingfleetError("FORBIDDEN", "this node is too old to take a transfer back", undefined, "GROUPS_UNSUPPORTED");
 
 /** `transfer` is the Add of the transfer that has ended the call, if there was one. */
 export async function takeBack(session: Session, transfer: AddFrame | undefined, timeoutMs: number): Promise<void> {
@@ -19,10 +15,5 @@ export async function takeBack(session: Session, transfer: AddFrame | undefined,
     throw new RingfleetError("NOT_FOUND", "this device has not transferred the call", undefined, "NO_SUCH_CALL");
   if (!session.open()) throw new RingfleetError("NOT_LOGGED_IN", "takeBack needs a login");
   const frame = (): AddFrame => ({ ...transfer, takeBack: true });
-  const { local = {} } = await sendAdd(session, frame, timeoutMs, () => false).catch((error: unknown) => {
-    throw session.knowsAdds() ? error : unsupported();
-  });
-  // An older node ignores the field, and answers with the state of the ring.
-  const view = readView(local, true);
-  if (!ended(view) || view.state === State.CallerAccepted) throw unsupported();
+  await sendAdd(session, frame, timeoutMs, () => false);
 }

@@ -8,10 +8,9 @@
 import { randomKey } from "./table.js";
 import type { InvitationState } from "./table.js";
 import { invalid } from "../wire/check.js";
-import type { DeprecatedInviteOptions } from "./deprecated.js";
 import type { InviteOptions, OutgoingInvitation } from "./invitation.js";
 
-export interface GroupOptions extends Omit<InviteOptions, keyof DeprecatedInviteOptions> {
+export interface GroupOptions extends InviteOptions {
   /** All callees may join: an accept does not end the other invitations. */
   open?: boolean;
 }

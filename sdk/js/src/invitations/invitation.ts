@@ -6,11 +6,10 @@
 
 import type { InvitationRecord, InvitationTable, InvitationState } from "./table.js";
 import { checkId, checkText, checkTimer, invalid, maxChannel, maxText, repairText } from "../wire/check.js";
-import type { DeprecatedCancelOptions, DeprecatedInviteOptions } from "./deprecated.js";
 import { emitter } from "../platform/emitter.js";
 import type { Outcome } from "../wire/outcome.js";
 
-export interface InviteOptions extends DeprecatedInviteOptions {
+export interface InviteOptions {
   /** Text for the callee: at most 8,192 bytes of UTF-8. */
   content?: string;
   /** The name of the media channel: at most 64 bytes of UTF-8. The server does not interpret it. */
@@ -84,7 +83,7 @@ export interface OutgoingInvitation extends InvitationBase {
    */
   readonly calleeOffline: boolean;
   /** Withdraws the invitation. Resolves to the outcome, which may differ from "canceled" if the callee was faster. */
-  cancel(deprecated?: DeprecatedCancelOptions): Promise<Outcome>;
+  cancel(): Promise<Outcome>;
 }
 
 /** An invitation that this client was shown. */
@@ -162,8 +161,8 @@ export function newHandle(call: InvitationRecord, invitations: InvitationTable):
       return invitations.remaining(call);
     },
     on: changes.on,
-    cancel({ late }: { late?: boolean } = {}) {
-      invitations.cancel(call, late);
+    cancel() {
+      invitations.cancel(call);
       return ended;
     },
     async accept(response = "") {

@@ -39,7 +39,7 @@ export interface Host extends Pick<Clock, "now" | "wakeAt" | "due"> {
   send(frame: ClientFrame): boolean;
   /** Whether an offer may be shown now. If not, it is kept for {@link InvitationTable.showKept}. */
   listening(): boolean;
-  /** Whether the app, or the node of the current connection, does not know group calls. */
+  /** Whether the app lacks the option groups, or the Login of the current connection did. */
   lacksGroups(): boolean;
   /** The application's view of an invitation has changed. */
   changed(call: InvitationRecord): void;
@@ -230,8 +230,6 @@ export function newInvitationTable(host: Host) {
   /** Invitations whose reports must still be sent. They are sent in batches. */
   let unreported: InvitationRecord[] = [];
   let reportAt = 0;
-  /** The node has asked for all reports. */
-  let reportAll = false;
 
   const newCall = (
     caller: boolean,
@@ -248,7 +246,7 @@ export function newInvitationTable(host: Host) {
     peerName: "",
     peerPicture: "",
     video: !!terms?.video,
-    separate: !!(terms?.conference || terms?.addTo || terms?.open),
+    separate: !!(terms?.conference || terms?.open),
     interrupts: false,
     calleeOffline: false,
     beganAt: now(),
@@ -285,8 +283,8 @@ export function newInvitationTable(host: Host) {
   };
 
   const transmit = (p: Pending) => {
-    if ((p.body.addTo || p.body.open) && host.lacksGroups()) {
-      const message = "a group call needs the client's option groups, and a node that knows it";
+    if (p.body.open && host.lacksGroups()) {
+      const message = "a group call needs the client's option groups";
       if (!ended(p.call)) applyOutput(p.call, fail(p.call, "FORBIDDEN", ""), { cause: "GROUPS_UNSUPPORTED", message });
       return;
     }
@@ -573,7 +571,7 @@ export function newInvitationTable(host: Host) {
   const sendReports = (count: number) => {
     unreported.splice(0, count).forEach((c) => {
       const word = fullReport(c);
-      if (word && (reportAll || !word.sent)) sendReport(word);
+      if (word && !word.sent) sendReport(word);
     });
     reportAt = unreported.length && now() + Time.Second;
     if (reportAt) host.wakeAt(reportAt);
@@ -602,7 +600,7 @@ export function newInvitationTable(host: Host) {
       timers: Timers | undefined,
       sendFor: number,
       error = "",
-      more?: Pick<Request, "group" | "video" | "conference" | "addTo" | "open">,
+      more?: Pick<Request, "group" | "video" | "conference" | "open">,
       after: Promise<unknown> = Promise.resolve(),
     ) {
       host.checkSleep(); // a sleep that came before this call must not count for it
@@ -705,7 +703,7 @@ export function newInvitationTable(host: Host) {
         (c) => !c.settled && !(ended(c) && now() - c.endedAt! > linger),
       );
       unreported = [];
-      // Nodes of earlier versions do not ask for the rest, so the reports that decide an outcome come first.
+      // The reports that decide an outcome come first, because the other reports have to wait for the Welcome.
       [...unsettled.filter(urgent), ...unsettled.filter((c) => !urgent(c))].forEach((c) => {
         const word = fullReport(c);
         if (!word) return;
@@ -762,19 +760,13 @@ export function newInvitationTable(host: Host) {
       });
     },
 
-    /** Called for a Welcome that is the first on its connection, or that asks for all reports. */
-    welcomed(first: boolean, tell: boolean) {
-      if (!first && !tell) return;
-      reportAll = tell;
-      if (!first) unreported = Array.from(known.values()).filter((c) => !c.settled);
+    /** Called for the first Welcome on a connection. */
+    welcomed() {
       sendReports(100);
       fastRetryUntil = now() + Time.FastRetry;
       pending = pending.filter((p) => !p.recovery);
       pending.forEach((p) => resend(p, true));
-      live.forEach((c) => {
-        if (tell) c.askedAt = now();
-        scheduleQuery(c);
-      });
+      live.forEach((c) => scheduleQuery(c));
       invitations.tick(true);
     },
 

@@ -2,8 +2,8 @@
 
 import type { RequestOptions } from "./request.js";
 
-/** The procedures of the API. Responses leave out fields that are zero or empty. */
-export interface Api {
+/** The procedures of the API, which `createApi` returns. Responses leave out fields that are zero or empty. */
+export interface FullApi {
   /**
    * GetInvitation returns a live invitation, or one that ended within the linger time. NOT_FOUND: it does not exist, or
    * has been forgotten. Scope read.
@@ -56,6 +56,20 @@ export interface Api {
    * goes on without the user, who cannot come back if the request names that call. Scope call.
    */
   hangUp(request: HangUpRequest, options?: RequestOptions): Promise<HangUpResponse>;
+  /**
+   * SetCallLimit sets, changes or removes the time limit of a call. NOT_FOUND: no node has such a call of this user.
+   * UNIMPLEMENTED: the user's node has an older version. Scope call.
+   */
+  setCallLimit(request: SetCallLimitRequest, options?: RequestOptions): Promise<SetCallLimitResponse>;
+  /** ListMembers returns the users of a call, which may be a call of two. Scope read. */
+  listMembers(request: ListMembersRequest, options?: RequestOptions): Promise<ListMembersResponse>;
+  /**
+   * AddMember invites a further user into a call, on behalf of the request's user. It does not wait for the answer.
+   * Repeating the request with the same key returns the same invitation. Scope call.
+   */
+  addMember(request: AddMemberRequest, options?: RequestOptions): Promise<AddMemberResponse>;
+  /** RemoveMember takes a user out of a call, and keeps that user out. A call of two ends. Scope call. */
+  removeMember(request: RemoveMemberRequest, options?: RequestOptions): Promise<RemoveMemberResponse>;
   /** PutRegistration registers a device, as the device's own RegisterPush does. Scope call. */
   putRegistration(request: PutRegistrationRequest, options?: RequestOptions): Promise<PutRegistrationResponse>;
   /** ListRegistrations returns a user's registrations. Scope read. */
@@ -127,24 +141,6 @@ export interface Api {
    * started again. FAILED_PRECONDITION: there is no other node. Scope admin.
    */
   drainNode(request: DrainNodeRequest, options?: RequestOptions): Promise<DrainNodeResponse>;
-}
-
-/** What `createApi` returns. It gains methods, so implement `Api` in your own fakes. */
-export interface FullApi extends Api {
-  /**
-   * SetCallLimit sets, changes or removes the time limit of a call. NOT_FOUND: no node has such a call of this user.
-   * UNIMPLEMENTED: the user's node has an older version. Scope call.
-   */
-  setCallLimit(request: SetCallLimitRequest, options?: RequestOptions): Promise<SetCallLimitResponse>;
-  /** ListMembers returns the users of a call, which may be a call of two. Scope read. */
-  listMembers(request: ListMembersRequest, options?: RequestOptions): Promise<ListMembersResponse>;
-  /**
-   * AddMember invites a further user into a call, on behalf of the request's user. It does not wait for the answer.
-   * Repeating the request with the same key returns the same invitation. Scope call.
-   */
-  addMember(request: AddMemberRequest, options?: RequestOptions): Promise<AddMemberResponse>;
-  /** RemoveMember takes a user out of a call, and keeps that user out. A call of two ends. Scope call. */
-  removeMember(request: RemoveMemberRequest, options?: RequestOptions): Promise<RemoveMemberResponse>;
 }
 
 /** GetInvitationRequest names an invitation. */

@@ -5,7 +5,7 @@
  */
 
 import { checkDuration, checkText, maxText } from "../wire/check.js";
-import type { BusyFrame, ClientFrame, DoNotDisturbState, View, Welcome } from "../wire/frames.js";
+import type { BusyFrame, ClientFrame, DoNotDisturbState, View } from "../wire/frames.js";
 import { detailsOf } from "../wire/profile.js";
 import type { CallDetails } from "../wire/profile.js";
 import type { Query } from "./queries.js";
@@ -53,7 +53,7 @@ export const turnedAwayOf = (view: View): TurnedAway | undefined => {
 };
 
 /** The busy state of one session. It is part of each Login, because nodes forget it when the login ends. */
-export function newBusyState(welcome: () => Welcome | undefined, send: (frame: ClientFrame) => boolean) {
+export function newBusyState(send: (frame: ClientFrame) => boolean) {
   let remaining: (() => BusyFrame) | undefined;
   let sent = true;
 
@@ -62,7 +62,7 @@ export function newBusyState(welcome: () => Welcome | undefined, send: (frame: C
    * that an earlier program has set.
    */
   const flush = () => {
-    if (!sent && remaining && welcome()?.busy) sent = send({ busy: remaining() });
+    if (!sent && remaining) sent = send({ busy: remaining() });
   };
 
   return {
@@ -89,7 +89,6 @@ export function doNotDisturbRequests(ask: (query: Query) => Promise<DoNotDisturb
     const answer = last.then(() =>
       ask({
         frame: (requestId) => ({ doNotDisturb: { requestId, set: setting?.() } }),
-        unsupported: (welcome) => !welcome.doNotDisturb && "this node is too old for do not disturb",
         timeoutMs: queryTimeoutMs,
         patient: true,
       }),

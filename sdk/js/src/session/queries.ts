@@ -12,8 +12,8 @@ import { RingfleetError } from "../wire/outcome.js";
 export interface Query {
   /** Returns the frame, for each transmission. */
   frame(requestId: string): ClientFrame;
-  /** Returns why the node that sent this Welcome cannot answer; false if it can. */
-  unsupported(welcome: Welcome): string | false;
+  /** Returns why the settings of the node that sent this Welcome rule the query out; false if they do not. */
+  unsupported?(welcome: Welcome): string | false;
   /** How long to wait for the answer, in milliseconds. It may be Infinity. */
   readonly timeoutMs: number;
   /** Whether to ask again while the node answers that it is busy, or that it is asked too often. */
@@ -101,7 +101,7 @@ export function newQueries({ now, wakeAt, due }: Clock, send: (frame: ClientFram
     /** Does the work that is due. welcome is the connection's Welcome, if there is a connection. */
     tick(welcome: Welcome | undefined) {
       pending.forEach((p, id) => {
-        const unsupported = welcome && p.query.unsupported(welcome);
+        const unsupported = welcome && p.query.unsupported?.(welcome);
         if (p.query.withdrawn?.() || due(p.until)) fail(id, p, p.error ?? timeout());
         else if (unsupported) fail(id, p, new RingfleetError("UNAVAILABLE", unsupported));
         else if (welcome && due(p.next) && send(p.query.frame(id))) p.next = wakeAt(now() + Time.AskAgain);

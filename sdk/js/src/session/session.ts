@@ -13,7 +13,6 @@ import { newClock } from "../platform/clock.js";
 import type { TimerFunctions } from "../platform/clock.js";
 import type { Profile } from "../wire/profile.js";
 import { backoffLimit } from "./backoff.js";
-import { attach } from "./attach.js";
 import { emitter } from "../platform/emitter.js";
 import { cannotOpen, End, endName, http401, isEndCode, unreachable } from "../wire/endings.js";
 import type { ClientFrame, LegFrame, Login, Presence, ServerFrame, TokenState, Welcome } from "../wire/frames.js";
@@ -254,7 +253,7 @@ export function newSession(host: SessionHost) {
 
   const queries = newQueries(clock, send, () => tick());
 
-  const busy = newBusyState(() => welcome, send);
+  const busy = newBusyState(send);
 
   const active = () => invitations.active() || queries.active() || !!logout || extensions.some((e) => e.active());
 
@@ -346,7 +345,6 @@ export function newSession(host: SessionHost) {
         connectionLost(0, cannotOpen(url, error));
         return;
       }
-      attach(s, session);
       opening.push(s);
       if (++tried < host.urls.length || active() || timesLeft().length)
         openAnotherAt = wakeAt(began + Time.OpenAnother);
@@ -558,9 +556,8 @@ export function newSession(host: SessionHost) {
       if (login) login.resolve();
       login = undefined;
     }
-    invitations.welcomed(first, !!w.tell);
+    if (first) invitations.welcomed();
     extensions.forEach((e) => e.welcomed(w));
-    if (w.tell) logoutSent = false;
     sendLogout();
     tick();
   };
@@ -818,8 +815,8 @@ export function newSession(host: SessionHost) {
     /** Returns for how long a Send or an Add with this time limit is repeated. */
     sendTime: (noResponseMs?: number) => noResponseMs || lastWelcome?.timers?.noResponseMs || 30_000,
 
-    /** Whether the node of the last Welcome rings for a call. */
-    knowsAdds: () => !!lastWelcome?.adds,
+    /** Whether the app has the option groups. */
+    hasGroups: () => !!host.groups?.(),
 
     /** Whether invitations can be sent. */
     open: () => (state === "connected" || state === "reconnecting") && !logout,

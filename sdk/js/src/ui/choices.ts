@@ -23,9 +23,6 @@ export interface CameraChoice {
   facingMode?: string;
 }
 
-/** An older element has saved its mute here instead of in the seat. */
-type Saved = CameraChoice & { microphone?: boolean };
-
 const storageKey = "ringfleet:devices";
 const maxCalls = 8;
 
@@ -34,13 +31,13 @@ const keyOf = (call: Call) => `${call.direction}:${call.id}`;
 
 function read() {
   try {
-    return new Map(JSON.parse(sessionStorage.getItem(storageKey) ?? "[]") as [string, Saved][]);
+    return new Map(JSON.parse(sessionStorage.getItem(storageKey) ?? "[]") as [string, CameraChoice][]);
   } catch {
-    return new Map<string, Saved>();
+    return new Map<string, CameraChoice>();
   }
 }
 
-export const savedChoice = (call: Call): Saved | undefined => read().get(keyOf(call));
+export const savedChoice = (call: Call): CameraChoice | undefined => read().get(keyOf(call));
 
 export function saveChoice(call: Call, choice: CameraChoice): void {
   const entries = Array.from(read().set(keyOf(call), choice));

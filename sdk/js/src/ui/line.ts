@@ -215,7 +215,6 @@ export class Line {
   /** Only a reload restores the camera. After a move, another camera would show another place. */
   private async earlierChoice(): Promise<CameraChoice> {
     const saved = savedChoice(this.call);
-    if (saved?.microphone === false) this.call.mute(true);
     await new Promise((resolve) => setTimeout(resolve)); // the client lists a call before it fires `rejoined`
     return saved && this.reloaded ? saved : { camera: false };
   }
@@ -267,11 +266,9 @@ export class Line {
   }
 
   private report(to: string, link: Link) {
-    const { call, devices } = this;
-    const report = link.report(!call.muted && call.microphone === "ok", !!devices?.on.camera);
     try {
-      if (report !== link.reported) void call.send(report, { to });
-      link.reported = report;
+      if (!link.reported) void this.call.send(link.report(), { to });
+      link.reported = true;
     } catch {
       clearTimeout(this.reportTimer);
       this.reportTimer = setTimeout(() => this.update(), reportAgainMs); // the call is over its rate of messages

@@ -15,14 +15,9 @@ export interface PeerMedia extends Tracks {
   silence?: "muted" | Exclude<MicrophoneState, "ok"> | Member["microphoneSilence"];
 }
 
-/**
- * WebRTC does not tell a receiver which video is a screen, so elements send this message. It repeats mute and camera,
- * because older elements and older nodes do not have them in the seat.
- */
+/** WebRTC does not tell a receiver which video is a screen, so elements send this message. */
 interface Report {
   webrtc?: unknown;
-  microphone?: unknown;
-  camera?: unknown;
   /** The id of the stream that carries the screen whenever it is shared. */
   screen?: unknown;
 }
@@ -30,8 +25,8 @@ interface Report {
 export class Link {
   /** With one transport for all tracks, a relayed browser needs fewer TURN allocations for each member. */
   readonly connection = new RTCPeerConnection({ bundlePolicy: "max-bundle" });
-  /** The last `report` that the peer was sent. */
-  reported = "";
+  /** Whether the peer was sent the `report`. */
+  reported = false;
   /** Whether the negotiation with this member of a group has failed. */
   failed = false;
   /** When the connection was made, or was last seen connected. */
@@ -74,10 +69,10 @@ export class Link {
   }
 
   peerMedia(member: Member): PeerMedia {
-    const { microphone, camera, screen } = this.peerReport;
+    const { screen } = this.peerReport;
     const media: PeerMedia = {};
     if (member.microphone !== "ok") media.silence = member.microphone;
-    else if (member.muted || microphone === false) media.silence = "muted";
+    else if (member.muted) media.silence = "muted";
     else media.silence = member.microphoneSilence;
     for (const [{ currentDirection, receiver }, stream] of this.received) {
       if (!currentDirection?.includes("recv")) continue; // the peer has removed the track
@@ -86,13 +81,13 @@ export class Link {
       else if (stream === screen || media.camera) media.screen = track;
       else media.camera = track;
     }
-    if (member.cameraOff || camera === false) media.camera = undefined;
+    if (member.cameraOff) media.camera = undefined;
     return media;
   }
 
   /** The message for the peer. `webrtc` must be its first key, so that `isSignal` of every SDK recognizes it. */
-  report(microphone: boolean, camera: boolean): string {
-    return JSON.stringify({ webrtc: "devices", microphone, camera, screen: this.screenStream.id } satisfies Report);
+  report(): string {
+    return JSON.stringify({ webrtc: "devices", screen: this.screenStream.id } satisfies Report);
   }
 
   receive(text: string): void {

@@ -90,7 +90,6 @@ export interface Request {
   group?: string;
   video?: boolean;
   conference?: boolean;
-  addTo?: string;
   open?: boolean;
   busy?: boolean;
   answeredElsewhere?: boolean;
@@ -116,12 +115,9 @@ export interface Welcome {
   maxFrameBytes?: number;
   pingIntervalMs?: number;
   timers?: Timers;
-  tell?: boolean;
   tokenRemainingMs?: number;
   maxPresenceUsers?: number;
   heartbeat?: boolean;
-  busy?: boolean;
-  doNotDisturb?: boolean;
   maxMissedCalls?: number;
   missedSeen?: boolean;
   deletesCalls?: boolean;
@@ -130,7 +126,6 @@ export interface Welcome {
   callGraceMs?: number;
   maxAbsenceMs?: number;
   maxMembers?: number;
-  adds?: boolean;
   maxMessageBytes?: number;
   pushApps?: PushApp[];
 }
