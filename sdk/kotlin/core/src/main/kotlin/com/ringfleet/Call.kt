@@ -222,7 +222,7 @@ public class Call internal constructor(internal val live: LiveCall) {
 
     /** Returns the id of the stream in which a member's web element shares its screen, or an empty text. */
     @InternalRingfleetApi
-    public fun screenStreamOf(user: String): String = loop.read { live.membership.devicesOf(user).string("screen") }
+    public fun screenStreamOf(user: String): String = loop.read { live.membership.screenStreamOf(user) }
 
     /**
      * Returns the node's STUN and TURN servers with fresh credentials, or no servers if the node has none. [connect]
@@ -355,8 +355,7 @@ public class Call internal constructor(internal val live: LiveCall) {
      * coroutine ends only the wait.
      *
      * @throws RingfleetException with the code `ALREADY_ACCEPT` if the other user has taken the call, `ALREADY_END` if
-     * nobody waits, and `TIMEOUT` after 15 s. The rule is `NO_SUCH_CALL` if no transfer has succeeded, and
-     * `GROUPS_UNSUPPORTED` on an older node.
+     * nobody waits, and `TIMEOUT` after 15 s. The rule is `NO_SUCH_CALL` if no transfer has succeeded.
      */
     @JvmSynthetic
     public suspend fun takeBack() {

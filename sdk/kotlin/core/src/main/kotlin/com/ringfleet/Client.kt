@@ -150,8 +150,9 @@ public class Client(
      * and [resume]. Afterwards the client reconnects by itself. During a session it checks the connection, and ends a
      * suspension.
      *
-     * An Android app waits until the login succeeds. In any other program the first failure after 15 s is thrown, so
-     * that a script with a wrong URL ends. A login that a node rejects for good, such as `UNAUTHORIZED`, fails at once.
+     * An Android app waits until the login succeeds. Any other program tries for at least 15 s. When an attempt fails
+     * after that time, its error is thrown, so that a script with a wrong URL ends. A login that a node rejects for
+     * good, such as `UNAUTHORIZED`, fails at once.
      */
     @JvmSynthetic
     public suspend fun login(): Unit = loop.call(session::login).await()
@@ -459,7 +460,7 @@ public class Client(
 
     /**
      * Marks these missed calls and all older missed calls as seen, for all devices of the user. It fails with
-     * UNAVAILABLE if the node is too old for that.
+     * UNAVAILABLE if the node keeps no calls.
      */
     @JvmSynthetic
     public suspend fun markMissedCallsSeen(calls: Collection<MissedCall>): Unit = queries.markSeen(calls)
@@ -469,7 +470,7 @@ public class Client(
 
     /**
      * Deletes up to 100 calls from the missed and recent calls, for all devices of the user. It fails with UNAVAILABLE
-     * if the node is too old for that.
+     * if the node keeps no calls.
      */
     @JvmSynthetic
     public suspend fun deleteCalls(ids: Collection<String>) {

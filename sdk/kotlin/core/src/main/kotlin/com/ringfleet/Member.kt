@@ -14,7 +14,7 @@ public enum class MemberState { RINGING, CONNECTED, RECONNECTING, LEFT }
  * @property isCancelable whether the member rings, and [Call.cancelAdd] can stop that.
  * @property microphoneSilence is set while the member's open microphone gives no sound.
  */
-public data class Member(
+public data class Member @JvmOverloads constructor(
     val user: String,
     val state: MemberState,
     val name: String = "",
@@ -26,77 +26,8 @@ public data class Member(
     val isCancelable: Boolean = false,
     val microphoneSilence: MicrophoneSilence? = null,
 ) {
-    public constructor(
-        user: String,
-        state: MemberState,
-        name: String = "",
-        picture: String = "",
-        isHeld: Boolean = false,
-        isMuted: Boolean = false,
-        isCameraOff: Boolean = false,
-        microphone: MicrophoneState = MicrophoneState.OK,
-        isCancelable: Boolean = false,
-    ) : this(user, state, name, picture, isHeld, isMuted, isCameraOff, microphone, isCancelable, null)
-
-    public constructor(
-        user: String,
-        state: MemberState,
-        name: String = "",
-        picture: String = "",
-        isHeld: Boolean = false,
-        isMuted: Boolean = false,
-        isCameraOff: Boolean = false,
-        microphone: MicrophoneState = MicrophoneState.OK,
-    ) : this(user, state, name, picture, isHeld, isMuted, isCameraOff, microphone, isCancelable = false)
-
-    @JvmOverloads
-    public constructor(
-        user: String,
-        state: MemberState,
-        name: String = "",
-        picture: String = "",
-        isHeld: Boolean = false,
-    ) : this(user, state, name, picture, isHeld, isMuted = false)
-
     /** Whether the member is connected or reconnecting. */
     val isInCall: Boolean get() = state == MemberState.CONNECTED || state == MemberState.RECONNECTING
-
-    /** Java programs and compiled libraries call this signature. It keeps the other properties. */
-    public fun copy(
-        user: String = this.user,
-        state: MemberState = this.state,
-        name: String = this.name,
-        picture: String = this.picture,
-        isHeld: Boolean = this.isHeld,
-    ): Member =
-        Member(user, state, name, picture, isHeld, isMuted, isCameraOff, microphone, isCancelable, microphoneSilence)
-
-    /** Programs that were compiled before this class had [isCancelable] call this method. */
-    public fun copy(
-        user: String = this.user,
-        state: MemberState = this.state,
-        name: String = this.name,
-        picture: String = this.picture,
-        isHeld: Boolean = this.isHeld,
-        isMuted: Boolean = this.isMuted,
-        isCameraOff: Boolean = this.isCameraOff,
-        microphone: MicrophoneState = this.microphone,
-    ): Member =
-        Member(user, state, name, picture, isHeld, isMuted, isCameraOff, microphone, isCancelable, microphoneSilence)
-
-    /** Programs that were compiled before this class had [microphoneSilence] call this method. */
-    public fun copy(
-        user: String = this.user,
-        state: MemberState = this.state,
-        name: String = this.name,
-        picture: String = this.picture,
-        isHeld: Boolean = this.isHeld,
-        isMuted: Boolean = this.isMuted,
-        isCameraOff: Boolean = this.isCameraOff,
-        microphone: MicrophoneState = this.microphone,
-        isCancelable: Boolean = this.isCancelable,
-    ): Member =
-        Member(user, state, name, picture, isHeld, isMuted, isCameraOff, microphone, isCancelable, microphoneSilence)
 }
 
 /** What a LiveKit client needs to join the room of a call. */

@@ -73,61 +73,16 @@ public enum class FailureCode {
  * @property nobodyCame the user has waited alone for somebody who rang, for example after a transfer, and nobody came.
  * @property noMedia the server has ended the call, because no member had media for too long.
  */
-public data class CallEnd(
+public data class CallEnd @JvmOverloads constructor(
     val reason: Reason,
     val by: By,
-    val text: String,
-    val talkMs: Long,
-    val isMoved: Boolean,
-    val isTimeLimit: Boolean,
-    val nobodyCame: Boolean,
-    val noMedia: Boolean,
+    val text: String = "",
+    val talkMs: Long = 0,
+    val isMoved: Boolean = false,
+    val isTimeLimit: Boolean = false,
+    val nobodyCame: Boolean = false,
+    val noMedia: Boolean = false,
 ) {
-    public constructor(
-        reason: Reason,
-        by: By,
-        text: String,
-        talkMs: Long,
-        isMoved: Boolean,
-        isTimeLimit: Boolean,
-        nobodyCame: Boolean,
-    ) : this(reason, by, text, talkMs, isMoved, isTimeLimit, nobodyCame, noMedia = false)
-
-    public constructor(reason: Reason, by: By, text: String, talkMs: Long, isMoved: Boolean, isTimeLimit: Boolean) :
-        this(reason, by, text, talkMs, isMoved, isTimeLimit, nobodyCame = false)
-
-    public constructor(reason: Reason, by: By, text: String = "", talkMs: Long = 0) :
-        this(reason, by, text, talkMs, isMoved = false, isTimeLimit = false)
-
-    /** Programs that were compiled before this class had [isMoved] call this method. */
-    public fun copy(
-        reason: Reason = this.reason,
-        by: By = this.by,
-        text: String = this.text,
-        talkMs: Long = this.talkMs,
-    ): CallEnd = copy(reason, by, text, talkMs, isMoved)
-
-    /** Programs that were compiled before this class had [nobodyCame] call this method. */
-    public fun copy(
-        reason: Reason = this.reason,
-        by: By = this.by,
-        text: String = this.text,
-        talkMs: Long = this.talkMs,
-        isMoved: Boolean = this.isMoved,
-        isTimeLimit: Boolean = this.isTimeLimit,
-    ): CallEnd = CallEnd(reason, by, text, talkMs, isMoved, isTimeLimit, nobodyCame, noMedia)
-
-    /** Programs that were compiled before this class had [noMedia] call this method. */
-    public fun copy(
-        reason: Reason = this.reason,
-        by: By = this.by,
-        text: String = this.text,
-        talkMs: Long = this.talkMs,
-        isMoved: Boolean = this.isMoved,
-        isTimeLimit: Boolean = this.isTimeLimit,
-        nobodyCame: Boolean = this.nobodyCame,
-    ): CallEnd = CallEnd(reason, by, text, talkMs, isMoved, isTimeLimit, nobodyCame, noMedia)
-
     /** With [NOT_ACCEPTED], [Call.outcome] has the details. [UNKNOWN] is a reason of a newer node. */
     public enum class Reason { HUNG_UP, LOGGED_OUT, LOST, NOT_ACCEPTED, LIMIT_EXCEEDED, UNKNOWN }
 

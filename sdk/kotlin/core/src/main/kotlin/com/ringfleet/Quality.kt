@@ -34,7 +34,7 @@ public enum class QualityReason { MICROPHONE, INCOMING_LOSS, OUTGOING_LOSS, DELA
  * @property concealed the percentage of the played sound that the decoder has made up for lost or late packets.
  * @property isOutgoingLossRepeated whether [outgoingLoss] is no new measurement. It is then ignored.
  */
-public class MediaStats(
+public class MediaStats @JvmOverloads constructor(
     public val received: Long = 0,
     public val lost: Long = 0,
     public val outgoingLoss: Int = 0,
@@ -42,13 +42,4 @@ public class MediaStats(
     public val isRelayed: Boolean = false,
     public val concealed: Int = 0,
     public val isOutgoingLossRepeated: Boolean = false,
-) {
-    @JvmOverloads
-    public constructor(
-        received: Long = 0,
-        lost: Long = 0,
-        outgoingLoss: Int = 0,
-        roundTripMs: Long = 0,
-        isRelayed: Boolean = false,
-    ) : this(received, lost, outgoingLoss, roundTripMs, isRelayed, concealed = 0)
-}
+)

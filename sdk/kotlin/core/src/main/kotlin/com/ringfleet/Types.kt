@@ -62,14 +62,6 @@ public data class TurnedAway @JvmOverloads constructor(
     @get:JvmSynthetic
     @set:JvmSynthetic
     internal var others = 0
-
-    /** Programs that were compiled before this class had [peerName] call this method. */
-    public fun copy(
-        id: String = this.id,
-        peer: String = this.peer,
-        content: String = this.content,
-        channelId: String = this.channelId,
-    ): TurnedAway = copy(id, peer, content, channelId, peerName)
 }
 
 /**
@@ -93,22 +85,7 @@ public data class OngoingCall @JvmOverloads constructor(
     val groupId: String = "",
     val isOpen: Boolean = false,
     val members: List<Member> = emptyList(),
-) {
-    /** Programs that were compiled before this class had [groupId] call this method. */
-    public fun copy(
-        id: String = this.id,
-        direction: Direction = this.direction,
-        peer: String = this.peer,
-        peerName: String = this.peerName,
-        peerPicture: String = this.peerPicture,
-        isVideo: Boolean = this.isVideo,
-        channelId: String = this.channelId,
-        talkMs: Long = this.talkMs,
-        device: String = this.device,
-        isConnected: Boolean = this.isConnected,
-    ): OngoingCall =
-        copy(id, direction, peer, peerName, peerPicture, isVideo, channelId, talkMs, device, isConnected, groupId)
-}
+)
 
 /** Two invitations have crossed. The client has canceled [own], and [incoming] is accepted. */
 public data class Joined(val incoming: IncomingInvitation, val own: OutgoingInvitation)
@@ -133,7 +110,7 @@ public data class DoNotDisturb(val remainingMs: Long, val response: String)
  * [Client.markMissedCallsSeen].
  * @property members are as in [PastCall].
  */
-public data class MissedCall(
+public data class MissedCall @JvmOverloads constructor(
     val id: String,
     val peer: String,
     val channelId: String,
@@ -144,42 +121,7 @@ public data class MissedCall(
     val isVideo: Boolean = false,
     val isSeen: Boolean = false,
     val members: List<Member> = emptyList(),
-) {
-    @JvmOverloads
-    public constructor(
-        id: String,
-        peer: String,
-        channelId: String,
-        reason: Reason,
-        endedAtMs: Long,
-        peerName: String = "",
-        peerPicture: String = "",
-        isVideo: Boolean = false,
-        isSeen: Boolean = false,
-    ) : this(id, peer, channelId, reason, endedAtMs, peerName, peerPicture, isVideo, isSeen, emptyList())
-
-    /** Programs that were compiled before this class had [members] call this method. */
-    public fun copy(
-        id: String = this.id,
-        peer: String = this.peer,
-        channelId: String = this.channelId,
-        reason: Reason = this.reason,
-        endedAtMs: Long = this.endedAtMs,
-        peerName: String = this.peerName,
-        peerPicture: String = this.peerPicture,
-        isVideo: Boolean = this.isVideo,
-        isSeen: Boolean = this.isSeen,
-    ): MissedCall = MissedCall(id, peer, channelId, reason, endedAtMs, peerName, peerPicture, isVideo, isSeen, members)
-
-    /** Programs that were compiled before this class had [peerName] call this method. */
-    public fun copy(
-        id: String = this.id,
-        peer: String = this.peer,
-        channelId: String = this.channelId,
-        reason: Reason = this.reason,
-        endedAtMs: Long = this.endedAtMs,
-    ): MissedCall = copy(id, peer, channelId, reason, endedAtMs, peerName)
-}
+)
 
 /**
  * A call from or to the user that no longer rings.
@@ -191,7 +133,7 @@ public data class MissedCall(
  * @property members are the other users of a group call, each with only a user id, a name and a picture. The list is
  * empty for a call of two.
  */
-public data class PastCall(
+public data class PastCall @JvmOverloads constructor(
     val id: String,
     val direction: Direction,
     val peer: String,
@@ -206,85 +148,7 @@ public data class PastCall(
     val peerPicture: String = "",
     val isVideo: Boolean = false,
     val members: List<Member> = emptyList(),
-) {
-    @JvmOverloads
-    public constructor(
-        id: String,
-        direction: Direction,
-        peer: String,
-        channelId: String,
-        group: String,
-        isAccepted: Boolean,
-        isMissed: Boolean,
-        reason: Reason?,
-        endedAtMs: Long,
-        talkMs: Long,
-        peerName: String = "",
-        peerPicture: String = "",
-        isVideo: Boolean = false,
-    ) : this(
-        id,
-        direction,
-        peer,
-        channelId,
-        group,
-        isAccepted,
-        isMissed,
-        reason,
-        endedAtMs,
-        talkMs,
-        peerName,
-        peerPicture,
-        isVideo,
-        emptyList(),
-    )
-
-    /** Programs that were compiled before this class had [members] call this method. */
-    public fun copy(
-        id: String = this.id,
-        direction: Direction = this.direction,
-        peer: String = this.peer,
-        channelId: String = this.channelId,
-        group: String = this.group,
-        isAccepted: Boolean = this.isAccepted,
-        isMissed: Boolean = this.isMissed,
-        reason: Reason? = this.reason,
-        endedAtMs: Long = this.endedAtMs,
-        talkMs: Long = this.talkMs,
-        peerName: String = this.peerName,
-        peerPicture: String = this.peerPicture,
-        isVideo: Boolean = this.isVideo,
-    ): PastCall = PastCall(
-        id,
-        direction,
-        peer,
-        channelId,
-        group,
-        isAccepted,
-        isMissed,
-        reason,
-        endedAtMs,
-        talkMs,
-        peerName,
-        peerPicture,
-        isVideo,
-        members,
-    )
-
-    /** Programs that were compiled before this class had [peerName] call this method. */
-    public fun copy(
-        id: String = this.id,
-        direction: Direction = this.direction,
-        peer: String = this.peer,
-        channelId: String = this.channelId,
-        group: String = this.group,
-        isAccepted: Boolean = this.isAccepted,
-        isMissed: Boolean = this.isMissed,
-        reason: Reason? = this.reason,
-        endedAtMs: Long = this.endedAtMs,
-        talkMs: Long = this.talkMs,
-    ): PastCall = copy(id, direction, peer, channelId, group, isAccepted, isMissed, reason, endedAtMs, talkMs, peerName)
-}
+)
 
 /** A page of the user's history, the newest call first. Pass [next] to [Client.recentCalls] for the older calls. */
 public data class RecentCalls(val calls: List<PastCall>, val next: String?)

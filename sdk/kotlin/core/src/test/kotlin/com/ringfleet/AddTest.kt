@@ -12,10 +12,10 @@ class AddTest {
     private val client = Client("ws://node", user = "bob", platform = world.platform).apply { allowsGroups = true }
     private val adds: List<Json> get() = world.sent.mapNotNull { it.child("add") }
 
-    private fun talk(nodeRings: Boolean = true): Call {
+    private fun talk(): Call {
         client.incoming.subscribe { it.accept() }
         client.loginAsync()
-        world.welcome(""","maxMembers":16,"adds":$nodeRings""")
+        world.welcome(""","maxMembers":16""")
         world.remote()
         world.remote("ACCEPTED", ""","settled":true""")
         return client.calls.value.single()
@@ -38,17 +38,6 @@ class AddTest {
         cancel(call.addAsync("carol"))
         cancel(call.addAsync("dave", "", 0, 0, consulted = true))
         assertEquals(listOf(false, false), adds.map { it.boolean("cancel") })
-    }
-
-    @Test
-    fun `canceling the coroutine ends only the wait on an older node`() {
-        val call = talk(nodeRings = false)
-        cancel(call.addAsync("carol"))
-        val request = world.last("send")?.string("requestId")
-        world.receive("""{"answer":{"requestId":"$request","invitationId":"other"}}""")
-        assertEquals(null, world.last("cancel"))
-        call.cancelAdd("carol")
-        assertEquals("other", world.last("cancel")?.string("invitationId"))
     }
 
     @Test

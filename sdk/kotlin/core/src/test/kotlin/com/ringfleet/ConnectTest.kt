@@ -258,19 +258,6 @@ class ConnectTest {
     }
 
     @Test
-    fun `the signal of an older element shows its mute and camera until its page is replaced`() {
-        talk()
-        say("""{"webrtc":"devices","microphone":false,"camera":false}""")
-        world.receive(view(""))
-        assertTrue(call.members.value.single().run { isMuted && isCameraOff })
-        world.receive(view(""","microphone":"MICROPHONE_BLOCKED" """))
-        assertFalse(call.members.value.single().isMuted)
-        peerLeg = 8
-        world.receive(view(""","joined":true"""))
-        assertFalse(call.members.value.single().run { isMuted || isCameraOff })
-    }
-
-    @Test
     fun `each member has its own connection, part, hold, report and failure`() {
         usesMesh = true
         ring()

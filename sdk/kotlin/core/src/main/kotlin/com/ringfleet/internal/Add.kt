@@ -97,7 +97,7 @@ internal class Add(private val live: LiveCall, private val queries: Queries, val
             with(error) { Outcome.Failed(enumOf(code, FailureCode.UNKNOWN), null, retryAfterMs, rule, message) }
         when {
             isTransfer -> {
-                ended.reject(if (session.lastWelcome.hasAdds) error else callError("GROUPS_UNSUPPORTED"))
+                ended.reject(error)
                 if (isUnanswered) giveUp() else isOver = true
             }
             !isUnanswered -> finish(failure)
@@ -105,10 +105,7 @@ internal class Add(private val live: LiveCall, private val queries: Queries, val
                 ended.resolve(failure.copy(code = FailureCode.UNAVAILABLE))
                 giveUp()
             }
-            session.lastWelcome.hasAdds -> ask()
-            // The device has moved to an older node, so only the roster can tell the outcome.
-            live.membership[user]?.isInCall == true -> finish(Outcome.Accepted(""))
-            else -> finish(Outcome.Failed(FailureCode.EXPIRE, Reason.OUTCOME_FORGOTTEN))
+            else -> ask()
         }
     }
 

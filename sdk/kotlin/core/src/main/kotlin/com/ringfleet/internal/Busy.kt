@@ -41,7 +41,7 @@ internal class Busy(private val session: Session) : SessionPart {
     }
 
     override fun welcomed(welcome: Welcome) {
-        if (unsent && welcome.hasBusy) remaining()?.let { session.send("busy", it) }
+        if (unsent) remaining()?.let { session.send("busy", it) }
         unsent = false
     }
 

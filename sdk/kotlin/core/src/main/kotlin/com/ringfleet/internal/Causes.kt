@@ -5,8 +5,8 @@ import com.ringfleet.RingfleetException
 /** Returns the error of a join or an add that has broken a rule. */
 internal fun callError(rule: String): RingfleetException {
     val (code, message) = when (rule) {
-        "NOT_JOINABLE" -> "FORBIDDEN" to "a join needs joinable apps on both sides, and nodes that know joins"
-        "GROUPS_UNSUPPORTED" -> "FORBIDDEN" to "a group needs apps that allow groups, and nodes that know groups"
+        "NOT_JOINABLE" -> "FORBIDDEN" to "a join needs joinable apps on both sides"
+        "GROUPS_UNSUPPORTED" -> "FORBIDDEN" to "a group needs apps that allow groups"
         "MEMBER_REMOVED" -> "FORBIDDEN" to "the back end has removed the user from this call"
         "NOT_RINGING" -> "FORBIDDEN" to "the user does not ring"
         "ALREADY_MEMBER" -> RingfleetException.INVALID_ARGUMENT to "the user is in the call, or rings for it"

@@ -121,22 +121,18 @@ internal class Welcome(json: Json = Json.EMPTY) {
     /** How often the node sends a Heartbeat, or null if it sends none. */
     val heartbeatMs = json.uint32("pingIntervalMs").takeIf { json.boolean("heartbeat") }
 
-    /** 0 if the node knows neither calls nor messages. */
-    val callGraceMs = json.uint32("callGraceMs")
-    val maxAbsenceMs = json.uint32("maxAbsenceMs")
+    /** How long a call waits for a device that is not connected. */
+    val callGraceMs = json.uint32("callGraceMs").ifZero(60_000)
 
-    /** Whether the node knows media, tickets, time limits and joins. */
-    val hasLongCalls = maxAbsenceMs > 0
+    /** How long a call with media outlasts the connection. */
+    val maxAbsenceMs = json.uint32("maxAbsenceMs").ifZero(1_800_000)
     val tokenExpires = json.uint32("tokenRemainingMs") > 0
     val hasPresence = json.uint32("maxPresenceUsers") > 0
     val hasMissedCalls = json.uint32("maxMissedCalls") > 0
     val hasMissedSeen = json.boolean("missedSeen")
     val deletesCalls = json.boolean("deletesCalls")
-    val hasBusy = json.boolean("busy")
-    val hasDoNotDisturb = json.boolean("doNotDisturb")
     val hasHistory = json.boolean("history")
     val hasGroups = json.uint32("maxMembers") > 0
-    val hasAdds = json.boolean("adds")
     val hasIce = json.boolean("ice")
     val pushApps = json.children("pushApps").map { PushApp(it.string("name"), it.string("provider")) }
 }

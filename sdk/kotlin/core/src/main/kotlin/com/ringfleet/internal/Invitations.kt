@@ -43,7 +43,7 @@ internal class Invitations(private val session: Session) {
             else -> null
         }
         record.group = group
-        record.describe(Appearance(isVideo = terms.video), separate = group?.isOpen == true || record.leadsIntoGroup)
+        record.describe(Appearance(isVideo = terms.video), separate = group?.isOpen == true || record.opensCall)
         record.machine.send()
         record.sendUntil = timers.wakeAfter(terms.noResponseMs.ifZero(session.lastWelcome.noResponseMs))
         records.add(record)

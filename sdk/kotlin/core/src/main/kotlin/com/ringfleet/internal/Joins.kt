@@ -81,7 +81,6 @@ internal class Joins(private val phone: Phone, private val queries: Queries) : S
 
     override fun tick() = pending.toList().forEach { (id, join) ->
         when {
-            !session.lastWelcome.hasLongCalls -> fail(id, callError("NOT_JOINABLE"))
             session.timers.isDue(join.giveUpAt) -> fail(id, callError("NO_SUCH_CALL"))
             !join.sent -> join.sent = session.send("leg", join.frame())
         }

@@ -75,7 +75,7 @@ internal class Leg(
     /** The call grace of the last node to which the leg was sent, or 0 if it was never sent. */
     private var graceMs = 0L
 
-    /** How long that node keeps a call with media, or 0 if it knows neither media nor joins. */
+    /** How long that node keeps a call with media. */
     private var maxAbsenceMs = 0L
     private var ticket = ""
     private var maxTalkMs = 0L
@@ -144,8 +144,6 @@ internal class Leg(
     private val heard: Set<String>
         get() = roster?.heardUsers?.toSet() ?: setOfNotNull(record.peer.takeIf { media.state == MediaState.CONNECTED })
 
-    private val mediaCounts: Boolean get() = maxAbsenceMs > 0 && media.hasConnected
-
     /** The end, once it may be shown to the app. */
     val finalEnd: LegEnd? get() = end.takeIf { waitUntil == null }
 
@@ -158,10 +156,10 @@ internal class Leg(
         }
 
     /** Returns null while the state is not known. */
-    fun peerState(nodeKnowsCalls: Boolean): PeerState? {
+    fun peerState(): PeerState? {
         if (roster != null) return roster?.peerState
-        val stream = peerStream ?: return PeerState.UNSUPPORTED.takeIf { peerUnsupported || !nodeKnowsCalls }
-        return if (stream.connected && nodeKnowsCalls) PeerState.CONNECTED else PeerState.RECONNECTING
+        val stream = peerStream ?: return PeerState.UNSUPPORTED.takeIf { peerUnsupported }
+        return if (stream.connected) PeerState.CONNECTED else PeerState.RECONNECTING
     }
 
     /** Continues the leg with which [Joins] has asked for the call. The node needs no new frame. */
@@ -172,7 +170,7 @@ internal class Leg(
         joined = true
         busy = !callWaiting
         answeredAt = now - talkMs
-        noteSent(record.session.lastWelcome.callGraceMs)
+        noteSent()
     }
 
     fun followInvitation() {
@@ -240,7 +238,7 @@ internal class Leg(
         endAfterInvitation(viewEnd)
     }
 
-    /** The leg cannot be sent, because the connection is lost or its node does not know calls. */
+    /** The leg cannot be sent, because the connection is lost. */
     fun markAway(since: Long, sleptMs: Long) {
         if (graceMs == 0L) return
         awayAt = awayAt ?: since
@@ -273,11 +271,11 @@ internal class Leg(
         return waitUntil ?: if (settled) NEVER else forgetAt
     }
 
-    /** Returns the frame that must be sent now, if any. [nodeGraceMs] is the call grace of the connected node. */
-    fun takeFrame(nodeGraceMs: Long): Json? {
+    /** Returns the frame that must be sent now, if any. */
+    fun takeFrame(): Json? {
         if (!changed || id.isEmpty() || settled) return null
         changed = false
-        noteSent(nodeGraceMs)
+        noteSent()
         return frame(end)
     }
 
@@ -286,7 +284,7 @@ internal class Leg(
      * leg. In another call it brings the summary of the media.
      */
     fun logoutFrame(): Json? = when {
-        !isAnswered || end != null || maxAbsenceMs == 0L -> null
+        !isAnswered || end != null -> null
         joinable -> frame(ownEnd("LOGGED_OUT"))
         else -> frame(end = null).takeIf { media.hasConnected }
     }
@@ -296,11 +294,11 @@ internal class Leg(
         val meter = quality ?: QualityMeter(now).also { quality = it }
         val before = meter.reason
         meter.update(heard, media.inputs.microphone, media.silence, now)
-        if (meter.reason != before && maxAbsenceMs > 0) changed = true
+        if (meter.reason != before) changed = true
     }
 
-    private fun noteSent(nodeGraceMs: Long) {
-        graceMs = nodeGraceMs
+    private fun noteSent() {
+        graceMs = record.session.lastWelcome.callGraceMs
         maxAbsenceMs = record.session.lastWelcome.maxAbsenceMs
         awayAt = null
         sleptMs = 0
@@ -310,7 +308,7 @@ internal class Leg(
     private fun lostAt(): Long {
         val since = (awayAt ?: return NEVER) - sleptMs
         return when {
-            !mediaCounts -> since + 2 * graceMs
+            !media.hasConnected -> since + 2 * graceMs
             media.state == MediaState.CONNECTED -> since + maxAbsenceMs
             else -> minOf(maxOf(since, media.since - media.sleptMs) + graceMs, since + maxAbsenceMs)
         }
@@ -320,7 +318,7 @@ internal class Leg(
     private fun lastContact(): Long {
         val since = awayAt ?: return now
         return when {
-            !mediaCounts -> since
+            !media.hasConnected -> since
             media.state == MediaState.CONNECTED -> minOf(now, since + maxAbsenceMs)
             else -> maxOf(since, media.since)
         }
@@ -341,7 +339,7 @@ internal class Leg(
             "talkMs" to talkMs,
             "end" to end?.toJson(),
         )
-        val began = answeredAt?.takeIf { maxAbsenceMs > 0 } ?: return fields
+        val began = answeredAt ?: return fields
         val reportedMs = (media.since - began).coerceIn(0, MAX_UINT32)
         return fields + media.sentInputs.toJson() + Json.of(
             "keepsTicket" to true,
@@ -368,7 +366,7 @@ internal class Leg(
     private fun applyTerms(view: Json) {
         if (end != null) return
         ticket = view.string("ticket").ifEmpty { ticket }
-        if (maxAbsenceMs > 0) maxTalkMs = view.uint32("maxTalkMs")
+        maxTalkMs = view.uint32("maxTalkMs")
         bothJoinable = view.boolean("joinable")
         canAdd = view.boolean("canAdd")
         view.child("room")?.let { room = CallRoom(it.string("url"), it.string("token")) }

@@ -20,8 +20,8 @@ internal class Link(val isPair: Boolean = false, isCaller: Boolean = false) {
     /** Whether a roster has introduced the member's leg, which is so unless a call of two has known it. */
     var hasNewLeg = false
 
-    /** The last signal `devices`. An older web element tells of its mute and its camera only in this way. */
-    var devices = Json.EMPTY
+    /** The id of the stream with the other side's screen, from the signal `devices`. */
+    var screenStream = ""
 
     /** The caller's early offer, which a callee keeps until `connect` has answered it. */
     var earlyOffer: String? = null

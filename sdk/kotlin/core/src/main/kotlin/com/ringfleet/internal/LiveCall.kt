@@ -55,8 +55,7 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
     private val isDecided: Boolean get() = answered.value != null
     private val hasEnded: Boolean get() = ended.value != null
 
-    /** 0 without a connection, or if its node does not know calls. */
-    private val graceMs: Long get() = session.welcome?.callGraceMs ?: 0
+    private val isOnline: Boolean get() = session.welcome != null
 
     fun legOf(id: String): Leg? = openLegs.find { it.id == id }
 
@@ -70,7 +69,7 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
         openLegs.forEach(::updateLeg)
         openLegs.removeAll { it.end != null && it.settled }
         if (!isDecided) decideOutcome()
-        if (graceMs > 0) transmit()
+        if (isOnline) transmit()
         if (!hasEnded) show()
         membership.showLinks()
         membership.updateAdds()
@@ -90,7 +89,7 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
         if (hungUp || hasEnded) return
         val before = media.state to media.sentInputs
         change(media)
-        if (before != (media.state to media.sentInputs) && main.isAnswered && session.lastWelcome.hasLongCalls) {
+        if (before != (media.state to media.sentInputs) && main.isAnswered) {
             main.changed = true
         }
         update()
@@ -168,8 +167,8 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
     private fun updateLeg(leg: Leg) {
         leg.followInvitation()
         session.timers.wakeAt(leg.advance())
-        if (graceMs == 0L) return
-        val frame = leg.takeFrame(graceMs) ?: return
+        if (!isOnline) return
+        val frame = leg.takeFrame() ?: return
         if (leg.end != null) messages.sendAcks(leg, all = true)
         session.send("leg", frame)
     }
@@ -214,8 +213,8 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
     }
 
     private fun updatePeerState() {
-        if (main.isAnswered && main.end == null && session.welcome != null) {
-            val next = main.peerState(nodeKnowsCalls = graceMs > 0) ?: peerState
+        if (main.isAnswered && main.end == null && isOnline) {
+            val next = main.peerState() ?: peerState
             if (next != peerState) session.loop.publish { peerStateFlow.value = next }
             peerState = next
         }

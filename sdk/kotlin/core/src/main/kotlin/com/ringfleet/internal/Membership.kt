@@ -3,7 +3,6 @@ package com.ringfleet.internal
 import com.ringfleet.CallState
 import com.ringfleet.Member
 import com.ringfleet.MemberState
-import com.ringfleet.MicrophoneState
 import com.ringfleet.Outcome
 import com.ringfleet.PeerState
 import kotlinx.coroutines.CancellationException
@@ -28,9 +27,6 @@ internal class Membership(private val live: LiveCall, private val queries: Queri
     private val loop = session.loop
     private val adds = mutableListOf<Add>()
 
-    /** The adds on a node that does not know the frame Add. */
-    private val sent = mutableListOf<Record>()
-
     /** The adds whose results the app has not got. */
     private val waits = mutableListOf<Wait>()
 
@@ -50,26 +46,19 @@ internal class Membership(private val live: LiveCall, private val queries: Queri
     var ringsOn = false
         private set
 
-    private val nodeRings: Boolean get() = session.lastWelcome.hasAdds
-
     /** The invitations of this device that lead into the group and have not ended. */
     private val cancelable: List<Record>
-        get() = (sent + live.legs.map { it.record }.filter { it.opensCall && !ringsOn }).filter { it.outcome == null }
+        get() = live.legs.map { it.record }.filter { it.opensCall && !ringsOn && it.outcome == null }
 
     operator fun get(user: String): Member? = members.value.find { it.user == user }
 
     fun add(user: String, content: String, expireMs: Long, noResponseMs: Long, consulted: Boolean): Promise<Outcome> {
         val terms = checkAdd(user, content, expireMs, noResponseMs)
-        if (nodeRings) return resultOf(user, begin(user, terms, Json.of("consulted" to consulted)).ended)
-        val record = session.invitations.invite(user, terms, group = null, after = loop.whenAll(emptyList()))
-        sent += record
-        record.ended.then { sent -= record }
-        return resultOf(user, record.ended)
+        return resultOf(user, begin(user, terms, Json.of("consulted" to consulted)).ended)
     }
 
     fun transfer(user: String, content: String, expireMs: Long, noResponseMs: Long): Transfer {
         val terms = checkAdd(user, content, expireMs, noResponseMs)
-        if (!nodeRings) throw callError("GROUPS_UNSUPPORTED")
         // A node of the previous release returns a transfer only on request.
         val add = begin(user, terms, Json.of("transfer" to true, "returns" to true))
         val result = Promise<Outcome>(loop)
@@ -96,7 +85,7 @@ internal class Membership(private val live: LiveCall, private val queries: Queri
     /** The user hangs up. The node cancels the adds for which it rings. */
     fun leave() {
         val remaining = live.main.roster?.takeIf { it.isOpen }?.seated.orEmpty()
-        ringsOn = nodeRings && live.state == CallState.ACTIVE && remaining.size >= 2
+        ringsOn = live.state == CallState.ACTIVE && remaining.size >= 2
         cancelInvitations()
     }
 
@@ -109,7 +98,7 @@ internal class Membership(private val live: LiveCall, private val queries: Queri
     fun showMembers() {
         val newcomers = live.main.roster?.seated.orEmpty().filter { !it.known }
         if (newcomers.isNotEmpty()) loop.publish { loop.read { newcomers.forEach { it.known = it.member.isInCall } } }
-        members.setIfChanged(currentMembers().map(::withDevices).map(::markCancelable))
+        members.setIfChanged(currentMembers().map(::markCancelable))
     }
 
     /** It follows [showMembers] and the call's state, so that the app knows of a member before any media. */
@@ -125,16 +114,16 @@ internal class Membership(private val live: LiveCall, private val queries: Queri
         loop.later(::cancelInvitations)
     }
 
-    fun devicesOf(user: String): Json {
-        val roster = live.main.roster ?: return live.messages.pair.devices
-        return roster.seats[user]?.link?.devices ?: Json.EMPTY
+    fun screenStreamOf(user: String): String {
+        val roster = live.main.roster ?: return live.messages.pair.screenStream
+        return roster.seats[user]?.link?.screenStream.orEmpty()
     }
 
     private fun checkAdd(user: String, content: String, expireMs: Long, noResponseMs: Long): Terms {
         checkUser("user", user)
         checkArgument(user != session.user) { "a user cannot invite itself" }
         val own = live.main.record
-        val terms = Terms(own.appearance.isVideo, content, own.channelId, expireMs, noResponseMs, addTo = own.id)
+        val terms = Terms(own.appearance.isVideo, content, own.channelId, expireMs, noResponseMs)
         if (!session.allowsGroups) throw callError("GROUPS_UNSUPPORTED")
         if (live.state != CallState.ACTIVE) throw callError("NO_SUCH_CALL")
         return terms
@@ -153,19 +142,10 @@ internal class Membership(private val live: LiveCall, private val queries: Queri
 
     private fun cancelInvitations() = cancelable.forEach { session.invitations.cancel(it) }
 
-    /** An older node does not say who is cancelable, and an open call has no roster at first. */
+    /** An open call has no roster at first, so only this device knows which rings it can cancel. */
     private fun markCancelable(member: Member): Member {
         val isOwn = member.state == MemberState.RINGING && cancelable.any { it.peer == member.user }
         return if (isOwn) member.copy(isCancelable = true) else member
-    }
-
-    private fun withDevices(member: Member): Member {
-        val devices = devicesOf(member.user).fields
-        val mutedByUser = devices["microphone"] == false && member.microphone == MicrophoneState.OK
-        return member.copy(
-            isMuted = member.isMuted || mutedByUser,
-            isCameraOff = member.isCameraOff || devices["camera"] == false,
-        )
     }
 
     private fun usersOf(links: List<Link>) = links.mapNotNull { it.seat?.member?.user }

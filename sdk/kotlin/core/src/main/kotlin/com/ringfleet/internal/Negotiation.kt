@@ -357,7 +357,7 @@ internal class Negotiation(
             }
             "answer" -> applyAnswer(signal.string("sdp"))
             "candidate" -> logFailure("MediaConnection.addCandidate") { candidateOf(signal)?.let(::addCandidate) }
-            "devices" -> loop.call { live.changeMedia { link.devices = signal } }
+            "devices" -> loop.call { live.changeMedia { link.screenStream = signal.string("screen") } }
         }
     }
 

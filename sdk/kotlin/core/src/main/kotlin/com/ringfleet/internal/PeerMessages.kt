@@ -77,8 +77,6 @@ internal class PeerMessages(private val session: Session, private val limits: Me
     }
 
     private fun failureOf(message: Outgoing): RingfleetException? = when {
-        session.welcome?.callGraceMs == 0L ->
-            RingfleetException(RingfleetException.UNAVAILABLE, "this node is too old for messages")
         !timers.isDue(message.until) -> null
         else ->
             message.error

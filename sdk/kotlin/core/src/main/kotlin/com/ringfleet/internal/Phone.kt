@@ -125,8 +125,7 @@ internal class Phone(val session: Session, val limits: MessageLimits, val querie
         }
     }
 
-    override fun welcomed(welcome: Welcome) =
-        changeLegs { if (welcome.callGraceMs > 0) it.changed = true else it.markAway(session.timers.now, 0) }
+    override fun welcomed(welcome: Welcome) = changeLegs { it.changed = true }
 
     override fun disconnected(since: Long, sleptMs: Long) = changeLegs { it.markAway(since, sleptMs) }
 

@@ -19,7 +19,7 @@ internal class Queries(private val session: Session) : SessionPart {
 
     private class Kind(
         val feature: String,
-        val isSupported: (Welcome) -> Boolean,
+        val isSupported: (Welcome) -> Boolean = { true },
         val lane: Lane? = null,
         val timeoutMs: Long = 30_000,
         /** Whether to ask again after an error. By default: if the node is busy, or is asked too often. */
@@ -76,7 +76,6 @@ internal class Queries(private val session: Session) : SessionPart {
                 pastMembersOf(it),
             )
         }
-        .filterNot { it.reason.isElsewhere } // older nodes ignore byUser
 
     suspend fun markSeen(calls: Collection<MissedCall>) {
         val newest = calls.maxOfOrNull { it.endedAtMs } ?: return
@@ -206,11 +205,11 @@ internal class Queries(private val session: Session) : SessionPart {
         val missed = Kind("the list of missed calls", Welcome::hasMissedCalls)
         val seen = Kind("marking missed calls as seen", Welcome::hasMissedSeen)
         val deletion = Kind("deleting calls", Welcome::deletesCalls)
-        val ongoing = Kind("the list of ongoing calls", Welcome::hasLongCalls, optional = true)
+        val ongoing = Kind("the list of ongoing calls")
         val ice = Kind("ICE servers", Welcome::hasIce, optional = true)
-        val adds = Kind("adding users", Welcome::hasAdds, outlasts = { it.code == RingfleetException.UNAVAILABLE })
+        val adds = Kind("adding users", outlasts = { it.code == RingfleetException.UNAVAILABLE })
         val history = Kind("the history of calls", Welcome::hasHistory)
-        val doNotDisturb = Kind("do not disturb", Welcome::hasDoNotDisturb, Lane.DO_NOT_DISTURB)
+        val doNotDisturb = Kind("do not disturb", lane = Lane.DO_NOT_DISTURB)
         val push = Kind("the registration for pushes", { it.pushApps.isNotEmpty() }, Lane.PUSH)
     }
 }

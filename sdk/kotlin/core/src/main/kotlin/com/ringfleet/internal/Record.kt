@@ -17,8 +17,6 @@ internal class Terms(
     val channelId: String,
     val expireMs: Long,
     val noResponseMs: Long,
-    /** The id of this device's leg in the call to which the invitation adds its callee. */
-    private val addTo: String = "",
     private val opensCall: Boolean = false,
 ) {
     init {
@@ -41,7 +39,6 @@ internal class Terms(
         "video" to video,
         "group" to group?.id,
         "conference" to (group?.isOpen == true && !opensCall),
-        "addTo" to addTo,
         "open" to opensCall,
     )
 }
@@ -112,10 +109,9 @@ internal class Record(
     /** The members of the group call into which the invitation leads. */
     var roster: Json? = null
     val opensCall = sendBody.boolean("open")
-    val leadsIntoGroup = opensCall || "addTo" in sendBody.fields
 
-    /** The connected node must not get the Send, because it would ring the callee for a call of two. */
-    val isUnsupported: Boolean get() = leadsIntoGroup && session.welcome?.hasGroups == false
+    /** The Send must not go out, because the Login of this connection has not announced groups. */
+    val isUnsupported: Boolean get() = opensCall && session.welcome?.hasGroups == false
 
     val ended = Promise<Outcome>(session.loop)
     val outcome: Outcome? get() = ended.value

@@ -89,7 +89,8 @@ class TalkingTest : PhoneTest() {
         val camera = receiveVideo(stream = 1, brightness = 10)
         val screen = receiveVideo(stream = 2, brightness = 20)
         camera()
-        theirs.sendAsync("""{"webrtc":"devices","microphone":true,"camera":false,"screen":"stream 2"}""")
+        theirs.sendAsync("""{"webrtc":"devices","screen":"stream 2"}""")
+        theirs.setCameraOff(true)
         device.until("a black frame") { 0 in seen }
         camera()
         screen()

@@ -57,25 +57,11 @@ public abstract class RtmClient {
     public abstract void queryPeersBySubscriptionOption(Integer option, ResultCallback<Set<String>> callback);
 
     /** The nodes need {@code --peer-messages}. A message to an offline user fails, whatever the options say. */
-    public void sendMessageToPeer(
-            String peerId, RtmMessage message, SendMessageOptions options, ResultCallback<Void> callback) {
-        // The deprecated overload is the abstract one, because existing subclasses implement it.
-        sendMessageToPeer(message, peerId, options, callback);
-    }
+    public abstract void sendMessageToPeer(
+            String peerId, RtmMessage message, SendMessageOptions options, ResultCallback<Void> callback);
 
     public void sendMessageToPeer(String peerId, RtmMessage message, ResultCallback<Void> callback) {
         sendMessageToPeer(peerId, message, new SendMessageOptions(), callback);
-    }
-
-    /** @deprecated Pass the peer first, as in the old SDK. */
-    @Deprecated
-    public abstract void sendMessageToPeer(
-            RtmMessage message, String peerId, SendMessageOptions options, ResultCallback<Void> callback);
-
-    /** @deprecated Pass the peer first, as in the old SDK. */
-    @Deprecated
-    public void sendMessageToPeer(RtmMessage message, String peerId, ResultCallback<Void> callback) {
-        sendMessageToPeer(peerId, message, callback);
     }
 
     public RtmMessage createMessage() {

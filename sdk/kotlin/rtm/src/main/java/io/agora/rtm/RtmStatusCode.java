@@ -155,12 +155,4 @@ public interface RtmStatusCode {
         int SET_RTM_SERVICE_CONTEXT_ERR_OK = 0;
         int SET_RTM_SERVICE_CONTEXT_ERR_FAILURE = 1;
     }
-
-    /** @deprecated Use {@link io.agora.rtm.PeerOnlineState}, which is the name in the old SDK. */
-    @Deprecated
-    interface PeerOnlineState {
-        int ONLINE = 0;
-        int UNREACHABLE = 1;
-        int OFFLINE = 2;
-    }
 }

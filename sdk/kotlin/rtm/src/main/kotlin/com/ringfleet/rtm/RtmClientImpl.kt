@@ -101,10 +101,9 @@ internal class RtmClientImpl(private val url: String, @Volatile private var list
     override fun queryPeersBySubscriptionOption(option: Int?, callback: ResultCallback<Set<String>>?) =
         callbacks.request(callback) { client.let { presence.peers } }
 
-    @Suppress("OVERRIDE_DEPRECATION") // all other overloads call this one
     override fun sendMessageToPeer(
-        message: RtmMessage?,
         peerId: String?,
+        message: RtmMessage?,
         options: SendMessageOptions?,
         callback: ResultCallback<Void?>?,
     ) {

@@ -195,14 +195,6 @@ class RtmTest {
     }
 
     @Test
-    @Suppress("DEPRECATION")
-    fun `a peer message may also name the message first`() {
-        val (alice, bob) = List(2) { loggedIn() }
-        assertCode(0) { alice.client.sendMessageToPeer(alice.client.createMessage("bye"), bob.user, it) }
-        bob.expect("message bye null")
-    }
-
-    @Test
     fun `a region is accepted`() {
         val context = RtmServiceContext().apply { areaCode = RtmServiceContext.RtmAreaCode.AREA_CODE_EU }
         assertEquals(0, RtmClient.setRtmServiceContext(context).swigValue())
