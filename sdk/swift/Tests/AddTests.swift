@@ -14,10 +14,10 @@ struct AddTests {
         client = try Client(configuration)
     }
 
-    private func talk(nodeRings: Bool = true) async throws -> Call {
+    private func talk() async throws -> Call {
         let incoming = client.incomingCalls
         async let login: Void = client.login()
-        try await node.welcome(#","maxMembers":16,"adds":\#(nodeRings)"#)
+        try await node.welcome(#","maxMembers":16"#)
         try await login
         node.view("remote", "INVITATION_RECEIVED")
         let call = try await incoming.first()
@@ -31,14 +31,10 @@ struct AddTests {
         node.write(#"{"addState":{"requestId":"\#(add["requestId"] ?? "")","local":\#(local)}}"#)
     }
 
-    @Test(arguments: [true, false])
-    func cancelingTheTaskEndsOnlyTheWait(nodeRings: Bool) async throws {
-        let call = try await talk(nodeRings: nodeRings)
+    @Test func cancelingTheTaskEndsOnlyTheWait() async throws {
+        let call = try await talk()
         let task = Task { try await call.add("carol") }
-        let request = try await node.take(nodeRings ? "add" : "send")
-        if !nodeRings {
-            node.write(#"{"answer":{"requestId":"\#(request["requestId"] ?? "")","invitationId":"other"}}"#)
-        }
+        try await node.take("add")
         task.cancel()
         await #expect(throws: CancellationError.self) { try await task.value }
         _ = call.status  // This waits for the client's step.

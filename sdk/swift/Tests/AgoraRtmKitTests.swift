@@ -126,7 +126,7 @@ struct AgoraRtmKitTests {
 
     @Test func aSubscriptionReportsChanges() async throws {
         let (alice, bob) = (try await OldApp.loggedIn("alice"), try await OldApp.loggedIn("bob"))
-        #expect(await alice.kit.subscribePeersOnlineStatus([bob.user]) == .ok)
+        #expect(await alice.kit.subscribePeersOnlineStatus([bob.user]) == .AgoraRtmPeerSubscriptionStatusErrorOk)
         try await alice.hears("online(\(bob.user))")
         await bob.kit.logout()
         try await alice.hears("offline(\(bob.user))")

@@ -65,34 +65,26 @@ public enum AgoraRtmQueryPeersOnlineErrorCode: Int, Sendable {
     case notLoggedIn
 }
 
-public enum AgoraRtmPeerSubscriptionStatusErrorCode: Int, Sendable {
-    case ok, failure, invalidArgument, rejected, timeout, tooOften, overflow
-    case notInitialized = 101
-    case notLoggedIn
-}
-
 // swift-format-ignore: AlwaysUseLowerCamelCase
 /// Swift imports these codes of the old SDK under their full names, because they have no common prefix.
-extension AgoraRtmPeerSubscriptionStatusErrorCode {
-    public static let AgoraRtmPeerSubscriptionStatusErrorOk = Self.ok
-    public static let AgoraRtmPeerSubscriptionStatusErrorFailure = Self.failure
-    public static let AgoraRtmPeerSubscriptionStatusErrorInvalidArgument = Self.invalidArgument
-    public static let AgoraRtmPeerSubscriptionStatusErrorRejected = Self.rejected
-    public static let AgoraRtmPeerSubscriptionStatusErrorTimeout = Self.timeout
-    public static let AgoraRtmPeerSubscriptionStatusErrorTooOften = Self.tooOften
-    public static let AgoraRtmPeerSubscriptionStatusErrorNotInitialized = Self.notInitialized
-    public static let AgoraRtmPeerSubscriptionStatusErrorNotLoggedIn = Self.notLoggedIn
-    public static let PEER_SUBSCRIPTION_STATUS_ERR_OVERFLOW = Self.overflow
+public enum AgoraRtmPeerSubscriptionStatusErrorCode: Int, Sendable {
+    case AgoraRtmPeerSubscriptionStatusErrorOk
+    case AgoraRtmPeerSubscriptionStatusErrorFailure
+    case AgoraRtmPeerSubscriptionStatusErrorInvalidArgument
+    case AgoraRtmPeerSubscriptionStatusErrorRejected
+    case AgoraRtmPeerSubscriptionStatusErrorTimeout
+    case AgoraRtmPeerSubscriptionStatusErrorTooOften
+    case PEER_SUBSCRIPTION_STATUS_ERR_OVERFLOW
+    case AgoraRtmPeerSubscriptionStatusErrorNotInitialized = 101
+    case AgoraRtmPeerSubscriptionStatusErrorNotLoggedIn
 }
 
 public enum AgoraRtmSendPeerMessageErrorCode: Int, Sendable {
     case ok, failure, timeout, peerUnreachable, cachedByServer, tooOften, invalidUserId, invalidMessage
-    case incompatibleMessage
+    /// The old SDK has this misspelling.
+    case imcompatibleMessage
     case notInitialized = 101
     case notLoggedIn
-
-    /// The old SDK has this misspelling.
-    public static let imcompatibleMessage = Self.incompatibleMessage
 }
 
 public enum AgoraRtmMessageType: Int, Sendable {

@@ -54,15 +54,16 @@ extension AgoraRtmKit {
     public func subscribePeersOnlineStatus(_ peerIds: [String], completion: AgoraRtmSubscriptionRequestBlock? = nil) {
         let completion = Completion(completion)
         guard peerIds.allSatisfy({ (try? Check.user($0, named: "peer")) != nil }), !peerIds.isEmpty else {
-            return completion(.invalidArgument)
+            return completion(.AgoraRtmPeerSubscriptionStatusErrorInvalidArgument)
         }
-        guard client.isLoggedIn else { return completion(.notLoggedIn) }
-        completion(subscriptions.add(peerIds) ? .ok : .overflow)
+        guard client.isLoggedIn else { return completion(.AgoraRtmPeerSubscriptionStatusErrorNotLoggedIn) }
+        guard subscriptions.add(peerIds) else { return completion(.PEER_SUBSCRIPTION_STATUS_ERR_OVERFLOW) }
+        completion(.AgoraRtmPeerSubscriptionStatusErrorOk)
     }
 
     public func unsubscribePeersOnlineStatus(_ peerIds: [String], completion: AgoraRtmSubscriptionRequestBlock? = nil) {
         subscriptions.remove(peerIds)
-        Completion(completion)(.ok)
+        Completion(completion)(.AgoraRtmPeerSubscriptionStatusErrorOk)
     }
 }
 

@@ -58,15 +58,11 @@ extension DeviceTests {
                 AVCaptureSession.areInterrupted = isInterrupted
                 try await see(!isInterrupted)
             }
+            atBob.setCameraOff(true)
             for screen in ["another", "stream"] {
-                try atBob.send(#"{"webrtc":"devices","microphone":false,"camera":false,"screen":"\#(screen)"}"#)
+                try atBob.send(#"{"webrtc":"devices","screen":"\#(screen)"}"#)
                 try await see(screen == "stream")
             }
-            #expect(atAlice.members[0].isMuted)
-            AVCaptureDevice.permission = .denied
-            Device.openApp()
-            try await until("a blocked microphone is no mute") { !atAlice.members[0].isMuted }
-            AVCaptureDevice.permission = .authorized
             try await logOut()
         }
 

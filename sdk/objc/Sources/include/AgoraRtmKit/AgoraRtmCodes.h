@@ -145,7 +145,6 @@ typedef NS_ENUM(NSInteger, AgoraRtmSendPeerMessageErrorCode) {
     AgoraRtmSendPeerMessageErrorInvalidUserId = 6,
     AgoraRtmSendPeerMessageErrorInvalidMessage = 7,
     AgoraRtmSendPeerMessageErrorImcompatibleMessage = 8,
-    AgoraRtmSendPeerMessageErrorIncompatibleMessage = 8,
     AgoraRtmSendPeerMessageErrorNotInitialized = 101,
     AgoraRtmSendPeerMessageErrorNotLoggedIn = 102,
 };

@@ -94,8 +94,7 @@ extension Call {
     /// Canceling the task ends only the wait.
     ///
     /// - Throws: ``RingfleetError`` with the code `alreadyAccept` if the other user has taken the call, `alreadyEnd` if
-    ///   nobody waits, and `timeout` after 15 seconds. The cause is `NO_SUCH_CALL` if no transfer has succeeded, and
-    ///   `GROUPS_UNSUPPORTED` on an older node.
+    ///   nobody waits, and `timeout` after 15 seconds. The cause is `NO_SUCH_CALL` if no transfer has succeeded.
     public func takeBack() async throws {
         try await beginTakeBack().result(in: self)
     }

@@ -51,7 +51,7 @@ extension Client {
     // MARK: Ongoing calls
 
     /// Returns the calls that ``join(_:)`` can take over, from the user's other devices or from an earlier run of the
-    /// app, and the open calls. An older node has none.
+    /// app, and the open calls.
     public func ongoingCalls() async throws -> [OngoingCall] {
         let calls = try await queryCalls()
         return core.read { calls.filter { $0.ids.allSatisfy { core.phone.activeCall($0) == nil } } }
@@ -80,19 +80,18 @@ extension Client {
     /// Returns the last calls that the user has not answered on any device, the newest first, at most 100.
     public func missedCalls() async throws -> [MissedCall] {
         let answer = try await ask(Query(kind: .queryMissed, frame: QueryFrame(byUser: true)))
-        let calls = (answer.calls ?? []).map { call in
+        return (answer.calls ?? []).map { call in
             MissedCall(
                 id: call.invitationId ?? "", peer: call.caller ?? "", channelID: call.channelId ?? "",
                 reason: call.reason?.name.map(Reason.init), endedAt: call.endDate, isSeen: call.seen ?? false,
                 members: call.pastMembers, endedTimeMs: call.endMs,
                 appearance: Appearance(name: call.callerName, link: call.callerPicture, video: call.video))
         }
-        return calls.filter { $0.reason?.isElsewhere != true }  // Older nodes ignore `by_user`.
     }
 
     /// Marks these missed calls and all older missed calls as seen, for all devices of the user.
     ///
-    /// - Throws: ``RingfleetError`` with the code `unavailable` if the node is too old for that.
+    /// - Throws: ``RingfleetError`` with the code `unavailable` if the node keeps no calls.
     public func markMissedCallsSeen(_ calls: [MissedCall]) async throws {
         guard let newest = calls.map(\.endedTimeMs).max() else { return }
         try await ask(Query(kind: .queryMissed, frame: QueryFrame(byUser: true, markSeenMs: String(newest))))
@@ -100,7 +99,7 @@ extension Client {
 
     /// Deletes up to 100 calls from the missed and recent calls, for all devices of the user.
     ///
-    /// - Throws: ``RingfleetError`` with the code `unavailable` if the node is too old for that.
+    /// - Throws: ``RingfleetError`` with the code `unavailable` if the node keeps no calls.
     public func deleteCalls(_ ids: [String]) async throws {
         guard !ids.isEmpty else { return }
         try await ask(Query(kind: .queryMissed, frame: QueryFrame(deleteIds: ids)))

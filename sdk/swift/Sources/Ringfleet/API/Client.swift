@@ -95,8 +95,9 @@ public final class Client: Sendable {
     /// each failure with the state `connecting`, and the log gets each new cause. The attempts pause while the app is
     /// in the background. During a session it does the same as ``networkChanged()``.
     ///
-    /// An app waits until the login succeeds. In a program without an app bundle the first failure after 15 seconds is
-    /// thrown, so that a script with a wrong URL ends. A login that a node rejects for good throws at once.
+    /// An app waits until the login succeeds. A program without an app bundle tries for at least 15 seconds. When an
+    /// attempt fails after that time, its error is thrown, so that a script with a wrong URL ends. A login that a node
+    /// rejects for good throws at once.
     public func login() async throws {
         try await core.run { core.session.login() }.get()
     }

@@ -29,9 +29,8 @@ final class Add {
         self.frame.user = user
     }
 
-    private var isTransfer: Bool { frame.transfer == true }
+    var isTransfer: Bool { frame.transfer == true }
     private var isCanceling: Bool { frame.cancel == true }
-    private var nodeRings: Bool { core.session.lastWelcome?.adds == true }
 
     func start(noResponse: Duration?) {
         let nodeDefault = Duration(wire: core.session.lastWelcome?.timers?.noResponseMs)
@@ -92,19 +91,13 @@ final class Add {
     private func fail(_ error: RingfleetError) {
         let isUnanswered = error.code == .timeout || error.code == .unavailable
         if isTransfer {
-            let cause = nodeRings ? error : RingfleetError(callCause: "GROUPS_UNSUPPORTED")
-            if isUnanswered { giveUp(cause) } else { finish(.failed(cause, reason: nil)) }
+            if isUnanswered { giveUp(error) } else { finish(.failed(error, reason: nil)) }
         } else if !isUnanswered {
             finish(.failed(error, reason: nil))
         } else if !hasBegun {
             giveUp(RingfleetError(.unavailable, error.message))
-        } else if nodeRings {
-            ask()
-        } else if call.membership[user]?.isInCall == true {
-            // The device has moved to an older node, so only the roster can tell the outcome.
-            finish(.accepted(response: ""))
         } else {
-            finish(Outcome(.failed, code: .expire, reason: .outcomeForgotten, response: ""))
+            ask()
         }
     }
 

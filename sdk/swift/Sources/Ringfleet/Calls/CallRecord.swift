@@ -136,8 +136,7 @@ final class CallRecord {
         if hasHungUp || status.end != nil { return }
         let before = (media.state, media.sentInputs)
         change(media)
-        let isReported = main.answeredAt != nil && core.session.lastWelcome?.maxAbsence != nil
-        if isReported && before != (media.state, media.sentInputs) { main.needsReport = true }
+        if main.answeredAt != nil && before != (media.state, media.sentInputs) { main.needsReport = true }
     }
 
     // MARK: Messages
@@ -245,14 +244,14 @@ final class CallRecord {
 
     /// Returns whether the app's view of the call has changed.
     func tick() -> Bool {
-        let grace = core.session.welcome?.callGrace
+        let isOnline = core.session.welcome != nil
         for leg in openLegs {
             if let next = leg.advance(to: now) { core.scheduler.wake(at: next) }
             if let frame = leg.takeFrame(for: core.session.welcome, at: now) { report(frame, of: leg) }
         }
         openLegs.removeAll { $0.end != nil && $0.isSettled }
         if outcome == nil { decideOutcome() }
-        for leg in outcome == nil ? legs : [main] where grace != nil && leg.end == nil { sendMessages(on: leg) }
+        for leg in outcome == nil ? legs : [main] where isOnline && leg.end == nil { sendMessages(on: leg) }
         if core.scheduler.isDue(hangUpDeadline) { hangUpDeadline = nil }
         if let deadline = main.settleDeadline, now < deadline { core.scheduler.wake(at: deadline) }
         let hasChanged = status.end == nil && publish()
@@ -320,8 +319,8 @@ final class CallRecord {
             id: key, main.invitation.status, state: state(hasEnded: end != nil), peerState: status.peerState,
             outcome: outcome, end: end)
         addDetails(to: &new)
-        if main.answeredAt != nil, main.end == nil, let welcome = core.session.welcome {
-            new.peerState = main.peerState(nodeKnowsCalls: welcome.callGrace != nil) ?? new.peerState
+        if main.answeredAt != nil, main.end == nil, core.session.welcome != nil {
+            new.peerState = main.peerState ?? new.peerState
         }
         new.members = membership.members(for: new)
         if end != nil { for link in links { link.close() } }

@@ -3,8 +3,8 @@ extension RingfleetError {
     init(callCause cause: String) {
         let (code, message): (Code, String) =
             switch cause {
-            case "NOT_JOINABLE": (.forbidden, "a join needs joinable apps on both sides, and nodes that know joins")
-            case "GROUPS_UNSUPPORTED": (.forbidden, "all apps need the option groups, and nodes that know it")
+            case "NOT_JOINABLE": (.forbidden, "a join needs joinable apps on both sides")
+            case "GROUPS_UNSUPPORTED": (.forbidden, "all apps need the option groups")
             case "MEMBER_REMOVED": (.forbidden, "the back end has removed the user from this call")
             case "NOT_RINGING": (.forbidden, "the user does not ring")
             case "CALL_FULL": (.limitExceeded, "a call has at most 16 users")

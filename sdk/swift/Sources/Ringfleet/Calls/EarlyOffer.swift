@@ -90,7 +90,7 @@ final class EarlyOffer {
     }
 
     private func sendToNewReceivers() {
-        guard let own, core.session.welcome?.callGrace != nil else { return }
+        guard let own, core.session.welcome != nil else { return }
         for receiver in ringingReceivers where receivers[receiver] == nil {
             guard receivers.count < Self.maxReceivers, core.limits.mayTransmit(own) else { return }
             receivers[receiver] = false

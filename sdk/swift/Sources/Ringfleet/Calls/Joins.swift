@@ -75,9 +75,7 @@ final class Joins: SessionPart {
 
     func tick() {
         for (id, join) in pending {
-            if core.session.lastWelcome?.maxAbsence == nil {
-                finish(id, .failure(RingfleetError(callCause: "NOT_JOINABLE")))
-            } else if core.scheduler.isDue(join.deadline) {
+            if core.scheduler.isDue(join.deadline) {
                 finish(id, .failure(RingfleetError(callCause: "NO_SUCH_CALL")))
             } else if !join.isSent {
                 join.isSent = true

@@ -47,7 +47,7 @@ final class Leg {
     private var waitUntil: Duration?
     /// The call grace of the last node to which the leg was sent.
     private var grace: Duration?
-    /// How long that node keeps a call with media; nil if it knows neither media nor joins.
+    /// How long that node keeps a call with media.
     private var maxAbsence: Duration?
     /// The time since which the leg cannot be sent to a node.
     private var awayAt: Duration?
@@ -107,10 +107,10 @@ final class Leg {
         return answeredAt.map { max(now - $0, .zero) } ?? .zero
     }
 
-    func peerState(nodeKnowsCalls: Bool) -> Call.PeerState? {
+    var peerState: Call.PeerState? {
         if let roster { return roster.peerState }
-        if let peerStream { return peerStream.isConnected && nodeKnowsCalls ? .connected : .reconnecting }
-        return isPeerUnsupported || !nodeKnowsCalls ? .unsupported : nil
+        if let peerStream { return peerStream.isConnected ? .connected : .reconnecting }
+        return isPeerUnsupported ? .unsupported : nil
     }
 
     /// Until when the leg waits for the node to settle its end.
@@ -144,7 +144,7 @@ final class Leg {
 
     /// Returns the frame that must be sent to the connected node now, if any.
     func takeFrame(for node: Welcome?, at now: Duration) -> LegFrame? {
-        guard let node, node.callGrace != nil, needsReport, !invitationID.isEmpty, !isSettled else { return nil }
+        guard let node, needsReport, !invitationID.isEmpty, !isSettled else { return nil }
         needsReport = false
         (grace, maxAbsence) = (node.callGrace, node.maxAbsence)
         awayAt = nil
@@ -154,7 +154,7 @@ final class Leg {
     /// Returns the frame that precedes a Logout. It leaves a joinable call, whose seat would otherwise wait for a new
     /// leg. In another call it brings the summary of the media.
     func logoutFrame(at now: Duration) -> LegFrame? {
-        guard answeredAt != nil, end == nil, maxAbsence != nil else { return nil }
+        guard answeredAt != nil, end == nil else { return nil }
         if isJoinable { return frame(end: ownEnd(.loggedOut, at: now), at: now) }
         return media.hasConnected ? frame(end: nil, at: now) : nil
     }
@@ -247,7 +247,7 @@ final class Leg {
         let before = quality?.reason
         quality = quality ?? QualityMeter(at: now)
         quality?.update(heard: heard, microphone: media.inputs.microphone, silence: media.silence, at: now)
-        if quality?.reason != before && maxAbsence != nil { needsReport = true }
+        if quality?.reason != before { needsReport = true }
     }
 
     func endUnanswered(at now: Duration) {
@@ -275,7 +275,7 @@ final class Leg {
             peerDevice: peerDevice, peerSeen: (peerStream != nil).ifSet, answered: (answeredAt != nil).ifSet,
             busy: isBusy.ifSet, talkMs: talkMs(at: now), end: end, group: roster?.frame)
         frame.takesEarlyOffer = (invitation.direction == .incoming && invitation.outcome == nil).ifSet
-        guard let answeredAt, maxAbsence != nil else { return frame }
+        guard let answeredAt else { return frame }
         frame.keepsTicket = true
         frame.ticket = ticket
         frame.media = media.wire
@@ -297,7 +297,7 @@ final class Leg {
     private func applyTerms(of view: LegView) {
         guard end == nil else { return }
         ticket = view.ticket?.nonEmpty ?? ticket
-        if maxAbsence != nil { maxTalk = Duration(wire: view.maxTalkMs) }
+        maxTalk = Duration(wire: view.maxTalkMs)
         areBothJoinable = view.joinable ?? false
         canAdd = view.canAdd ?? false
         if let next = view.room { room = Call.Room(url: next.url ?? "", token: next.token ?? "") }

@@ -15,8 +15,8 @@ final class Link {
     var outbox: Outbox
     /// The messages for `connect`. Each link has its own, so that a message never reaches another connection.
     var signals = Mailbox()
-    /// The last signal `devices`. An older web element tells of its mute and its camera only in this way.
-    var devices: Signal?
+    /// The id of the stream with the other side's screen, from the signal `devices`.
+    var screenStreamID: String?
 
     private let scheduler: Scheduler
     /// The oldest first.

@@ -2,16 +2,12 @@ import Foundation
 
 /// An add or a transfer whose result the app waits for.
 package final class Adding: @unchecked Sendable {
-    fileprivate let user: String
     fileprivate let attempt = Attempt<Outcome>()
-    /// These two are used only under the scheduler's lock.
-    fileprivate let outcome: () -> Outcome?
-    fileprivate let transfer: Add?
+    /// It is used only under the scheduler's lock.
+    fileprivate let add: Add
 
-    fileprivate init(_ user: String, transfer: Add? = nil, outcome: @escaping () -> Outcome?) {
-        self.user = user
-        self.transfer = transfer
-        self.outcome = outcome
+    fileprivate init(_ add: Add) {
+        self.add = add
     }
 
     /// Waits for the result. Canceling the task stops a transfer. The handle keeps the call and its client alive.
@@ -20,7 +16,7 @@ package final class Adding: @unchecked Sendable {
         do {
             return try await attempt.get()
         } catch let error as CancellationError {
-            call.core.run { transfer?.cancel() }
+            call.core.run { if add.isTransfer { add.cancel() } }
             throw error
         }
     }
@@ -36,8 +32,6 @@ final class Membership {
     private unowned let call: CallRecord
     private unowned let core: Core
     private var adds: [Add] = []
-    /// The adds on a node that does not know the frame Add.
-    private var sent: [InvitationRecord] = []
     private var waits: [Adding] = []
     /// The frame of the transfer with which this device has left the call.
     private var transferred: QueryFrame?
@@ -51,30 +45,20 @@ final class Membership {
 
     var isAdding: Bool { !waits.isEmpty }
 
-    private var nodeRings: Bool { core.session.lastWelcome?.adds == true }
-
     /// The invitations of this device that lead into the group and have not ended.
     private var cancelable: [InvitationRecord] {
-        (sent + call.legs.map(\.invitation).filter { $0.opensCall && !ringsOn }).filter { $0.outcome == nil }
+        call.legs.map(\.invitation).filter { $0.opensCall && !ringsOn && $0.outcome == nil }
     }
 
     subscript(user: String) -> Call.Member? { call.status.members.first { $0.user == user } }
 
     func add(_ user: String, _ terms: InvitationTerms, consulted: Bool) throws -> Adding {
         try checkAdd(user)
-        if nodeRings { return begin(user, terms, QueryFrame(consulted: consulted.ifSet)) }
-        var terms = terms
-        terms.addTo = call.status.invitationID
-        let invitation = core.invitations.invite(user, terms)
-        sent.append(invitation)
-        let adding = Adding(user) { invitation.outcome }
-        waits.append(adding)
-        return adding
+        return begin(user, terms, QueryFrame(consulted: consulted.ifSet))
     }
 
     func transfer(to user: String, _ terms: InvitationTerms) throws -> Adding {
         try checkAdd(user)
-        guard nodeRings else { throw RingfleetError(callCause: "GROUPS_UNSUPPORTED") }
         // A node of the previous release returns a transfer only on request.
         return begin(user, terms, QueryFrame(transfer: true, returns: true))
     }
@@ -99,7 +83,7 @@ final class Membership {
     /// The user hangs up. The node cancels the adds for which it rings.
     func leave() {
         let remaining = call.status.members.filter(\.isInCall).count
-        ringsOn = nodeRings && call.status.state == .active && call.status.isOpen && remaining >= 2
+        ringsOn = call.status.state == .active && call.status.isOpen && remaining >= 2
         cancelInvitations()
     }
 
@@ -110,10 +94,9 @@ final class Membership {
     func tick() {
         for add in adds { add.tick() }
         adds.removeAll(where: \.isOver)
-        sent.removeAll { $0.outcome != nil }
         waits.removeAll { adding in
             guard let result = result(of: adding) else { return false }
-            if case .success = result, let transfer = adding.transfer { transferred = transfer.frame }
+            if case .success = result, adding.add.isTransfer { transferred = adding.add.frame }
             adding.attempt.resolve(result, on: core.scheduler)
             return true
         }
@@ -133,7 +116,7 @@ final class Membership {
         let add = Add(user, frame, of: call, core: core)
         adds.append(add)
         add.start(noResponse: terms.noResponse)
-        let adding = Adding(user, transfer: frame.transfer == true ? add : nil) { add.outcome }
+        let adding = Adding(add)
         waits.append(adding)
         return adding
     }
@@ -141,13 +124,10 @@ final class Membership {
     func members(for status: Call.Status) -> [Call.Member] {
         listedMembers(for: status).map { member in
             var member = member
-            // An older node does not say who is cancelable, and an open call has no roster at first.
+            // An open call has no roster at first, so only this device knows which rings it can cancel.
             let isOwn = member.state == .ringing && cancelable.contains { $0.peer == member.user }
             if isOwn { member.isCancelable = true }
-            guard let devices = call.links(to: member.user).first?.devices else { return member }
-            if devices.microphone == false, member.microphone == .ok { member.inputs.isMuted = true }
-            if devices.camera == false { member.inputs.isCameraOff = true }
-            member.screenStreamID = devices.screen
+            member.screenStreamID = call.links(to: member.user).first?.screenStreamID
             return member
         }
     }
@@ -167,14 +147,14 @@ final class Membership {
     }
 
     private func result(of adding: Adding) -> Result<Outcome, RingfleetError>? {
-        guard let outcome = adding.outcome() else { return nil }
-        if adding.transfer != nil {
+        guard let outcome = adding.add.outcome else { return nil }
+        if adding.add.isTransfer {
             if outcome.isAccepted { return .success(outcome) }
             if case .failed(let error, _) = outcome { return .failure(error) }
             return .failure(RingfleetError(callCause: call.status.state == .active ? "NOT_RINGING" : "NO_SUCH_CALL"))
         }
         if case .failed(let error, _) = outcome, Self.rejections.contains(error.cause) { return .failure(error) }
-        let rings = self[adding.user]?.state == .ringing
+        let rings = self[adding.add.user]?.state == .ringing
         return outcome.isAccepted && rings && call.status.end == nil ? nil : .success(outcome)
     }
 }

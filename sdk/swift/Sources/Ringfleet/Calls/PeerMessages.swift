@@ -102,9 +102,7 @@ final class PeerMessages: SessionPart {
     func tick() {
         for (user, queue) in queues {
             guard let first = queue.first else { continue }
-            if let welcome = session.welcome, welcome.callGrace == nil {
-                finishFirst(for: user, .failure(RingfleetError(.unavailable, "this node is too old for messages")))
-            } else if session.scheduler.isDue(first.deadline) {
+            if session.scheduler.isDue(first.deadline) {
                 let error = RingfleetError(.timeout, "no device of the user has confirmed the message in time")
                 finishFirst(for: user, .failure(first.error ?? error))
             } else if session.welcome != nil {

@@ -160,9 +160,7 @@ final class Phone: SessionPart {
     }
 
     func welcomed(_ welcome: Welcome) {
-        for leg in legs {
-            if welcome.callGrace == nil { leg.markAway(since: core.scheduler.now) } else { leg.needsReport = true }
-        }
+        for leg in legs { leg.needsReport = true }
     }
 
     func disconnected(since: Duration) {

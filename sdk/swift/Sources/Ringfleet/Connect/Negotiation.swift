@@ -294,7 +294,7 @@ final class Negotiation {
             // A candidate may be out of date after an ICE restart, and the other candidates may still work.
             if let candidate = signal.candidate { try? await connection.add(candidate) }
         case .devices:
-            call.core.run { link.devices = signal }
+            call.core.run { link.screenStreamID = signal.screen }
         }
     }
 

@@ -9,8 +9,6 @@ struct Signal: Codable {
     let webrtc: Kind
     var sdp: String?
     var candidate: IceCandidate?
-    var microphone: Bool?
-    var camera: Bool?
     var screen: String?
 
     var text: String { String(decoding: json, as: UTF8.self) }

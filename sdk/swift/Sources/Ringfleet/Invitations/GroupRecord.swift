@@ -7,8 +7,6 @@ struct InvitationTerms {
     let channelID: String
     let expire: Duration?
     let noResponse: Duration?
-    /// The id of this device's leg in the call to which the invitation adds its callee.
-    var addTo: String?
     var opensCall = false
 
     init(isVideo: Bool, content: String, channelID: String, expire: Duration?, noResponse: Duration?) throws {

@@ -85,9 +85,9 @@ final class InvitationRecord {
             appearance: appearance)
     }
 
-    /// Whether a node must not get the Send, because it would ring the callee for a call of two.
+    /// Whether the Send must not go out, because the Login that this Welcome answers has not announced groups.
     func isUnsupported(by node: Welcome?) -> Bool {
-        guard let node, opensCall || terms.addTo != nil else { return false }
+        guard let node, opensCall else { return false }
         return node.maxMembers ?? 0 == 0
     }
 

@@ -45,11 +45,11 @@ final class Invitations: SessionPart {
             .outgoing, peer: callee, content: terms.content, channelID: terms.channelID, now: now)
         record.group = group
         record.appearance.isVideo = terms.isVideo
-        record.isSeparate = group?.isOpen == true || terms.addTo != nil
+        record.isSeparate = group?.isOpen == true
         record.terms = Request(
             key: record.key.hex, callee: callee, content: terms.content.nonEmpty, channelId: terms.channelID.nonEmpty,
             timers: terms.timers, group: group?.key.hex, video: terms.isVideo.ifSet,
-            conference: terms.opensCall ? nil : group?.isOpen.ifSet, addTo: terms.addTo, open: terms.opensCall.ifSet)
+            conference: terms.opensCall ? nil : group?.isOpen.ifSet, open: terms.opensCall.ifSet)
         let nodeDefault = Duration(wire: session.lastWelcome?.timers?.noResponseMs)
         record.sendDeadline = now + (terms.noResponse ?? nodeDefault ?? .seconds(30))
         live.append(record)

@@ -42,7 +42,7 @@ final class Busy: SessionPart {
     }
 
     func tick() {
-        guard needsFrame, let countdown, session.welcome?.busy == true else { return }
+        guard needsFrame, let countdown, session.welcome != nil else { return }
         needsFrame = false
         session.send(.busy, countdown.frame(at: session.scheduler.now))
     }

@@ -21,7 +21,7 @@ struct Query {
 
     /// Whether the Welcome already shows that the answer is empty.
     func hasEmptyAnswer(after welcome: Welcome) -> Bool {
-        (kind == .queryCalls && welcome.maxAbsence == nil) || (kind == .queryIce && welcome.ice != true)
+        kind == .queryIce && welcome.ice != true
     }
 
     private var deletes: Bool { frame.deleteIds != nil || frame.clearUntilMs != nil }
@@ -32,11 +32,9 @@ struct Query {
         case .queryPresence where welcome.maxPresenceUsers ?? 0 == 0: "this node cannot tell who is online"
         case .queryMissed where welcome.maxMissedCalls ?? 0 == 0: "this node keeps no calls"
         case .queryMissed where frame.markSeenMs != nil && welcome.missedSeen != true:
-            "this node is too old to mark missed calls as seen"
-        case .queryMissed where deletes && welcome.deletesCalls != true: "this node is too old to delete calls"
+            "this node cannot mark missed calls as seen"
+        case .queryMissed where deletes && welcome.deletesCalls != true: "this node cannot delete calls"
         case .queryHistory where welcome.history != true: "this node keeps no history: it needs --history-retention"
-        case .doNotDisturb where welcome.doNotDisturb != true: "this node is too old for do not disturb"
-        case .add where welcome.adds != true: "this node is too old to ring a user for a call"
         case _ where lane == .push && welcome.pushApps?.isEmpty ?? true: "this node sends no pushes"
         default: nil
         }

@@ -95,7 +95,6 @@ struct Request: Encodable {
     var group: String?
     var video: Bool?
     var conference: Bool?
-    var addTo: String?
     var open: Bool?
     var resumed: Resumed?
 }

@@ -69,8 +69,6 @@ struct Welcome: Decodable {
     var heartbeat: Bool?
     var tokenRemainingMs: Scalar?
     var maxPresenceUsers: UInt32?
-    var busy: Bool?
-    var doNotDisturb: Bool?
     var maxMissedCalls: UInt32?
     var missedSeen: Bool?
     var deletesCalls: Bool?
@@ -80,7 +78,6 @@ struct Welcome: Decodable {
     var maxAbsenceMs: UInt32?
     var maxMessageBytes: UInt32?
     var maxMembers: UInt32?
-    var adds: Bool?
     var pushApps: [App]?
 
     struct App: Decodable {
@@ -88,10 +85,10 @@ struct Welcome: Decodable {
         var provider: String?
     }
 
-    /// Nil if the node knows neither calls nor messages.
-    var callGrace: Duration? { Duration(wire: callGraceMs) }
-    /// Nil if the node knows nothing of media, tickets, time limits and joins.
-    var maxAbsence: Duration? { Duration(wire: maxAbsenceMs) }
+    /// How long a call waits for a device that is not connected.
+    var callGrace: Duration { Duration(wire: callGraceMs) ?? .seconds(60) }
+    /// How long a call with media outlasts the connection.
+    var maxAbsence: Duration { Duration(wire: maxAbsenceMs) ?? .seconds(1800) }
 }
 
 struct Ending: Decodable {
