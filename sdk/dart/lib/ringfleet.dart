@@ -18,7 +18,7 @@ export 'src/lasting.dart';
 export 'src/members.dart';
 export 'src/outcome.dart';
 export 'src/presence.dart';
-export 'src/push.dart' show Push, PushApp, PushKind, PushStatus;
+export 'src/push.dart' show Push, PushApp, PushKind;
 export 'src/quality.dart';
 export 'src/screen/background_calls.dart';
 export 'src/screen/call_coordinator.dart';

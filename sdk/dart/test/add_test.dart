@@ -4,13 +4,13 @@ import 'package:ringfleet/webrtc.dart';
 import 'support/harness.dart';
 import 'support/scripted.dart';
 
-/// Runs [body] while bob talks to alice, on a node that knows the frame Add.
+/// Runs [body] while bob talks to alice.
 void _test(String name, Future<void> Function(ScriptedNode node, Call call) body) => test('add: $name', () async {
   final node = ScriptedNode();
   final client = Client('ws://node.test', user: 'bob', network: node, clock: node.clock, groups: true);
   client.incomingCalls.listen((call) => call.accept().ignore());
   client.login().ignore();
-  await node.welcome({'maxMembers': 16, 'adds': true});
+  await node.welcome({'maxMembers': 16});
   await node.remote('INVITATION_RECEIVED');
   await node.remote('ACCEPTED', {'settled': true});
   await body(node, client.calls.single);

@@ -97,7 +97,7 @@ void _invitationTests() {
     expect(await _callError(() => bob.calls.acceptRemoteInvitation(bob.offer)), 3);
   });
 
-  _withTwo('an invitation is refused by the deprecated method', (alice, bob) async {
+  _withTwo('an invitation is refused by the method of version 1.1', (alice, bob) async {
     await alice.ring(bob);
     await bob.client.refuseRemoteInvitation((bob.offer..response = 'no').toJson());
     await alice.sees(['receivedByPeer 2', 'refused 4 no']);
@@ -329,10 +329,8 @@ void _version11Tests() {
 
 void _interfaceTests() {
   test('the JSON of an invitation has its handle under the key of agora_rtm', () {
-    for (final key in ['hashCode', 'handle']) {
-      expect(LocalInvitation.fromJson({'calleeId': 'bob', key: 7}).toJson()['hashCode'], 7);
-      expect(RemoteInvitation.fromJson({'callerId': 'ann', key: 7}).toJson()['hashCode'], 7);
-    }
+    expect(LocalInvitation.fromJson({'calleeId': 'bob', 'hashCode': 7}).toJson()['hashCode'], 7);
+    expect(RemoteInvitation.fromJson({'callerId': 'ann', 'hashCode': 7}).toJson()['hashCode'], 7);
   });
 
   test('1.1: an app may use the results of the session, and change and print a message', () async {

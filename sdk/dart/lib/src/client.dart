@@ -167,9 +167,9 @@ interface class Client {
   /// Logs in. From then on the client reconnects by itself.
   ///
   /// It tries again while no node can be reached or the token function fails. [connectionChanges] reports each failure,
-  /// and the log gets each new cause. A Flutter app or a page waits until the login succeeds. In any other program the
-  /// first failure after 15 seconds fails the login, so that a script with a wrong URL ends. A login that a node
-  /// rejects for good fails at once.
+  /// and the log gets each new cause. A Flutter app or a page waits until the login succeeds. Any other program tries for
+  /// at least 15 seconds. When an attempt fails after that time, the login fails with that attempt's error, so that a
+  /// script with a wrong URL ends. A login that a node rejects for good fails at once.
   ///
   /// During a session it does the same as [networkChanged].
   Future<void> login() => _session.login();
@@ -382,27 +382,25 @@ extension ClientExtensions on Client {
   /// Returns the same calls as [Client.missedCalls], with the callers' names, [PastCall.members] and [PastCall.seen].
   Future<List<PastCall>> missedCallDetails() async => [
     for (final call in (await _queries.ask(QueryKind.missed, () => {'byUser': true})).objects('calls'))
-      // Older nodes ignore byUser.
-      if (!(call.reason?.isElsewhere ?? false))
-        PastCall(
-          id: call.string('invitationId'),
-          direction: CallDirection.incoming,
-          peer: call.string('caller'),
-          peerName: call.string('callerName'),
-          peerPicture: call.string('callerPicture'),
-          video: call.flag('video'),
-          channelId: call.string('channelId'),
-          missed: true,
-          seen: call.flag('seen'),
-          members: _pastMembers(call),
-          reason: call.reason,
-          endedAt: call.time('endedTimeMs'),
-        ),
+      PastCall(
+        id: call.string('invitationId'),
+        direction: CallDirection.incoming,
+        peer: call.string('caller'),
+        peerName: call.string('callerName'),
+        peerPicture: call.string('callerPicture'),
+        video: call.flag('video'),
+        channelId: call.string('channelId'),
+        missed: true,
+        seen: call.flag('seen'),
+        members: _pastMembers(call),
+        reason: call.reason,
+        endedAt: call.time('endedTimeMs'),
+      ),
   ];
 
   /// Marks these missed calls and all older ones as seen, for all devices of the user.
   ///
-  /// Fails with [ErrorCode.unavailable] if the node is too old for that.
+  /// Fails with [ErrorCode.unavailable] if the node keeps no calls.
   Future<void> markMissedCallsSeen(Iterable<PastCall> calls) async {
     if (calls.isEmpty) return;
     final newest = calls.map((call) => call.endedAt.millisecondsSinceEpoch).reduce(max);
@@ -421,7 +419,7 @@ extension ClientExtensions on Client {
 }
 
 /// Deletes calls from the missed and recent calls, for all devices of the user. The methods fail with
-/// [ErrorCode.unavailable] if the node is too old for that.
+/// [ErrorCode.unavailable] if the node keeps no calls.
 ///
 /// They are an extension, so that an app's own implementation of [Client] need not have them.
 extension CallLogDeletion on Client {

@@ -138,8 +138,7 @@ extension GroupCall on Call {
   /// Stops the ring of this call's [transfer]. The call then rings here as a new call with [returned].
   ///
   /// Fails with [ErrorCode.alreadyAccept] if the other user has taken the call, [ErrorCode.alreadyEnd] if nobody waits,
-  /// and [ErrorCode.timeout] after 15 seconds. The cause is `NO_SUCH_CALL` if no transfer has succeeded, and
-  /// `GROUPS_UNSUPPORTED` on an older node.
+  /// and [ErrorCode.timeout] after 15 seconds. The cause is `NO_SUCH_CALL` if no transfer has succeeded.
   Future<void> takeBack() async => _membership.takeBack();
 
   /// Set if this call is a transfer of this user that has come back. [Call.peer] waits in it.
@@ -155,7 +154,7 @@ extension GroupCall on Call {
   Membership get _membership => _live?.membership ?? (throw callError('GROUPS_UNSUPPORTED'));
 
   Terms _terms(String content, Duration? expire, Duration? noResponse) =>
-      Terms(content, channelId, expire, noResponse, video: video, addTo: id);
+      Terms(content, channelId, expire, noResponse, video: video);
 
   /// Stops ringing a user whom this user has added, or has invited to an open call. It does nothing after the end.
   void cancelAdd(String user) => _live?.membership.cancelAdd(user);

@@ -87,13 +87,6 @@ final class Push {
     return Duration(milliseconds: left?.inMilliseconds.clamp(5000, 600000) ?? 30000);
   }
 
-  /// Tells the caller that this device rings, and returns whether the call still waits; null if the request failed.
-  Future<PushStatus?> reportRinging() async {
-    final json = await requestStatus();
-    if (json == null) return null;
-    return (valid: json.flag('valid'), remaining: json.duration('remaining_ms'), reason: json.reason);
-  }
-
   /// Refuses the call on all devices of the user, and returns whether a node has answered.
   Future<bool> decline([String response = '']) async =>
       await _request('POST', data['decline_url'], repairText(response, maxTextBytes)) != null;
@@ -123,7 +116,14 @@ final class Push {
 extension PushLinks on Push {
   bool get hasStatusLink => data.containsKey('ringing_url') || data.containsKey('valid_url');
 
-  /// Like [Push.reportRinging], but returns the whole answer.
+  /// Tells the caller that this device rings, and returns whether the call still waits; null if the request failed.
+  Future<PushStatus?> reportRinging() async {
+    final json = await requestStatus();
+    if (json == null) return null;
+    return (valid: json.flag('valid'), remaining: json.duration('remaining_ms'), reason: json.reason);
+  }
+
+  /// Like [reportRinging], but returns the whole answer.
   Future<Json?> requestStatus() async {
     final ringing = data['ringing_url'];
     final json = await (ringing != null ? _request('POST', ringing) : _request('GET', data['valid_url']));

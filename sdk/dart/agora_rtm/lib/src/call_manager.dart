@@ -73,7 +73,7 @@ class AgoraRtmCallManager {
   }
 
   Future<LocalInvitation> createLocalInvitation(String calleeId) async =>
-      LocalInvitation.fromJson({'calleeId': calleeId, 'handle': ++_lastHandle});
+      LocalInvitation.fromJson({'calleeId': calleeId, 'hashCode': ++_lastHandle});
 
   /// Completes when the node has accepted the send. If the node rejects it, the future fails, and no callback follows.
   Future<void> sendLocalInvitation(LocalInvitation invitation) async {
@@ -181,7 +181,7 @@ class AgoraRtmCallManager {
       'channelId': offer.channelId,
       'response': '',
       'state': RtmRemoteInvitationState.invitationReceived.toJson(),
-      'handle': ++_lastHandle,
+      'hashCode': ++_lastHandle,
     });
     _incoming[invitation.handle] = (offer, invitation);
     offer.ended.then((outcome) => _remoteEnded(invitation, outcome));

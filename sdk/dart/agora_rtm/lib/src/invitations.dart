@@ -8,7 +8,7 @@ class LocalInvitation {
       response = json['response'] as String?,
       channelId = json['channelId'] as String?,
       state = RtmLocalInvitationState.values[json['state'] as int? ?? 0],
-      handle = (json['hashCode'] ?? json['handle']) as int? ?? 0;
+      handle = json['hashCode'] as int? ?? 0;
 
   String calleeId;
   String? content;
@@ -27,7 +27,6 @@ class LocalInvitation {
     'channelId': channelId,
     'state': state.toJson(),
     'hashCode': handle,
-    'handle': handle, // Deprecated: agora_rtm has only the key above.
   };
 }
 
@@ -39,7 +38,7 @@ class RemoteInvitation {
       response = json['response'] as String?,
       channelId = json['channelId'] as String?,
       state = RtmRemoteInvitationState.values[json['state'] as int? ?? 0],
-      handle = (json['hashCode'] ?? json['handle']) as int? ?? 0;
+      handle = json['hashCode'] as int? ?? 0;
 
   String callerId;
   String? content;
@@ -58,7 +57,6 @@ class RemoteInvitation {
     'channelId': channelId,
     'state': state.toJson(),
     'hashCode': handle,
-    'handle': handle, // Deprecated: agora_rtm has only the key above.
   };
 }
 

@@ -10,7 +10,6 @@ import '../session/session.dart';
 import '../wire/ids.dart';
 import '../wire/json.dart';
 import '../wire/view.dart';
-import 'causes.dart';
 import 'live_call.dart';
 import 'phone.dart';
 
@@ -117,19 +116,14 @@ final class Add {
   void _fail(RingfleetException error) {
     final isUnanswered = error.code == ErrorCode.timeout || error.code == ErrorCode.unavailable;
     if (_isTransfer) {
-      final cause = _session.limits.hasAdds ? error : callError('GROUPS_UNSUPPORTED');
-      final outcome = Failed(cause.code, error: cause);
+      final outcome = Failed(error.code, error: error);
       isUnanswered ? _giveUp(outcome) : _finish(outcome);
     } else if (!isUnanswered) {
       _finish(Failed(error.code, error: error));
     } else if (!_hasBegun) {
       _giveUp(const Failed(ErrorCode.unavailable));
-    } else if (_session.limits.hasAdds) {
-      _ask();
     } else {
-      // The device has moved to an older node, so only the roster can tell the outcome.
-      final hasCome = _call.membership[user]?.isInCall ?? false;
-      _finish(hasCome ? const Accepted() : const Failed(ErrorCode.expire, reason: Reason.outcomeForgotten));
+      _ask();
     }
   }
 

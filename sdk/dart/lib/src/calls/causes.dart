@@ -3,8 +3,8 @@ import '../exception.dart';
 /// Returns the error of a join or an add that has failed with [cause].
 RingfleetException callError(String cause) {
   final (code, message) = switch (cause) {
-    'NOT_JOINABLE' => (ErrorCode.forbidden, 'both apps need the option joinable, and nodes that know it'),
-    'GROUPS_UNSUPPORTED' => (ErrorCode.forbidden, 'all apps need the option groups, and nodes that know it'),
+    'NOT_JOINABLE' => (ErrorCode.forbidden, 'both apps need the option joinable'),
+    'GROUPS_UNSUPPORTED' => (ErrorCode.forbidden, 'all apps need the option groups'),
     'MEMBER_REMOVED' => (ErrorCode.forbidden, 'the back end has removed the user from this call'),
     'NOT_RINGING' => (ErrorCode.forbidden, 'the user does not ring'),
     'CALL_FULL' => (ErrorCode.limitExceeded, 'a call has at most 16 users'),

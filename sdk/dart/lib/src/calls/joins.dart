@@ -73,13 +73,8 @@ final class Joins extends SessionPart {
       .firstOrNull;
 
   Future<Iterable<Json>> _query() async {
-    try {
-      final answer = await _queries.ask(QueryKind.calls, () => {});
-      return answer.objects('calls').where((call) => _phone.groups || !call.has('roster'));
-    } on RingfleetException {
-      if (_phone.session.welcome case Welcome(maxAbsence: null)) return const [];
-      rethrow;
-    }
+    final answer = await _queries.ask(QueryKind.calls, () => {});
+    return answer.objects('calls').where((call) => _phone.groups || !call.has('roster'));
   }
 
   static Roster? _rosterOf(Json call) => switch (call.object('roster')) {
@@ -147,7 +142,6 @@ final class Joins extends SessionPart {
   @override
   void welcomed(Welcome welcome, {required bool first}) {
     _giveUpAt = null;
-    if (welcome.maxAbsence == null) _failAll(callError('NOT_JOINABLE'));
     for (final join in _pending.values) {
       _phone.session.send({'leg': join.leg});
     }
@@ -155,7 +149,7 @@ final class Joins extends SessionPart {
 
   @override
   void disconnected() {
-    _giveUpAt ??= _invitations.now + (_phone.session.limits.callGrace ?? 0);
+    _giveUpAt ??= _invitations.now + _phone.session.limits.callGrace;
     tick();
   }
 

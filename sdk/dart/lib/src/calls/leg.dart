@@ -142,10 +142,10 @@ final class Leg {
       ? _talking.any((exchange) => exchange?.repeatAt != null)
       : answeredAt != null && !settled && now < endedAt + (_graceMs ?? 0);
 
-  PeerState? peerState({required bool nodeKnowsCalls}) => switch (peerExchange) {
+  PeerState? get peerState => switch (peerExchange) {
     _ when roster != null => roster?.peerState,
-    Exchange(:final connected) => connected && nodeKnowsCalls ? PeerState.connected : PeerState.reconnecting,
-    null => _peerUnsupported || !nodeKnowsCalls ? PeerState.unsupported : null,
+    Exchange(:final connected) => connected ? PeerState.connected : PeerState.reconnecting,
+    null => _peerUnsupported ? PeerState.unsupported : null,
   };
 
   /// Starts the leg with the view in which the node has given it the call.
@@ -232,7 +232,7 @@ final class Leg {
     final meter = quality ??= QualityMeter(now);
     final before = meter.reason;
     meter.update(_heard, media.microphone, media.silence, now);
-    changed |= meter.reason != before && _node?.maxAbsence != null;
+    changed |= meter.reason != before;
   }
 
   /// The app hangs up. If the invitation has not ended, the caller of this method also cancels or refuses it.
@@ -256,7 +256,7 @@ final class Leg {
       if (view.object('room') case final next?) room = CallRoom(next.string('url'), next.string('token'));
       _ticket = view.optionalString('ticket') ?? _ticket;
       isOpen = view.flag('joinable');
-      if (_node?.maxAbsence != null) _maxTalkMs = view.optionalInteger('maxTalkMs');
+      _maxTalkMs = view.optionalInteger('maxTalkMs');
       return;
     }
     final talkMs = json.integer('talkMs');
@@ -314,16 +314,16 @@ final class Leg {
     exchange.followView(connected: peer.flag('connected'), samePaths: samePaths);
   }
 
-  /// The leg cannot be sent, because there is no connection or because its node does not know calls.
+  /// The leg cannot be sent, because there is no connection.
   void markAway(int since, {int sleptMs = 0}) {
     if (_node != null) _away = (since: _away?.since ?? since, slept: (_away?.slept ?? 0) + sleptMs);
   }
 
   /// When a leg that cannot be sent ends as lost, and until when it has had a node or media by then.
   ({int at, int contact})? get _loss {
-    final (away, grace, longest) = (_away, _graceMs ?? 0, _node?.maxAbsence);
+    final (away, grace, longest) = (_away, _graceMs ?? 0, _node?.maxAbsence ?? 0);
     if (away == null) return null;
-    if (longest == null || !media.hasConnected) return (at: away.since + 2 * grace - away.slept, contact: away.since);
+    if (!media.hasConnected) return (at: away.since + 2 * grace - away.slept, contact: away.since);
     final latest = away.since + longest - away.slept;
     final contact = max(away.since, media.state == CallMedia.connected ? latest : media.since);
     return (at: min(contact + grace, latest), contact: contact);
@@ -394,7 +394,7 @@ final class Leg {
       'takesEarlyOffer': takesEarlyOffer,
       'group': roster?.fields,
       'talkMs': talkMs(now),
-      if (answeredAt case final start? when node.maxAbsence != null) ...{
+      if (answeredAt case final start?) ...{
         'keepsTicket': true,
         'ticket': _ticket,
         'quality': quality?.fields(end == null ? now : endedAt),

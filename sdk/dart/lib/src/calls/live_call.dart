@@ -133,8 +133,7 @@ final class LiveCall implements Call {
 
   int get _now => _session.scheduler.now;
 
-  /// Null without a connection, and if the node does not know calls.
-  int? get _graceMs => _session.welcome?.callGrace;
+  bool get _isOnline => _session.welcome != null;
 
   @override
   String get id => record.id;
@@ -284,7 +283,7 @@ final class LiveCall implements Call {
     if (_hungUp || end != null) return;
     final before = _media.reported;
     change(_media, _now);
-    _main.changed |= before != _media.reported && outcome != null && _session.limits.maxAbsence != null;
+    _main.changed |= before != _media.reported && outcome != null;
     update();
   }
 
@@ -327,7 +326,7 @@ final class LiveCall implements Call {
     [..._open].forEach(_updateLeg);
     if (outcome == null) _decideOutcome();
     for (final leg in outcome == null ? _legs : [_main]) {
-      if (_graceMs == null || leg.end != null) continue;
+      if (!_isOnline || leg.end != null) continue;
       for (final link in leg.roster?.links ?? [pair]) {
         for (final exchange in _exchanges(leg, link)) {
           if (_getsTexts(link, exchange)) _sendMessages(leg, link, exchange);
@@ -354,7 +353,7 @@ final class LiveCall implements Call {
 
   void _sendEarlyOffers() {
     final offer = _earlyOffers.own;
-    if (offer == null || _graceMs == null || !canOfferEarly) return;
+    if (offer == null || !_isOnline || !canOfferEarly) return;
     for (final leg in _legs) {
       for (final exchange in EarlyOffers.ringing(leg).where(_earlyOffers.isDueFor)) {
         if (_phone.limits.pace(offer) case final pause when pause > 0) {
@@ -390,7 +389,7 @@ final class LiveCall implements Call {
       ..followQuality(_now);
     if (leg.advance(_now) case final next?) _session.scheduler.wakeAt(next);
     if (leg.end != null) _sendAcks(leg, onlyDue: false);
-    if (_session.welcome case final node? when leg.changed && _graceMs != null) {
+    if (_session.welcome case final node? when leg.changed) {
       final seat = {
         if (_phone.joinable) ...{'joinable': true, 'video': video, 'channelId': channelId},
       };
@@ -445,8 +444,8 @@ final class LiveCall implements Call {
 
   /// Tells the app what has changed.
   void _publish() {
-    if (_main.answeredAt != null && _main.end == null && _session.welcome != null) {
-      final next = _main.peerState(nodeKnowsCalls: _graceMs != null);
+    if (_main.answeredAt != null && _main.end == null && _isOnline) {
+      final next = _main.peerState;
       if (next != null && next != peerState) _peerChanges.add(peerState = next);
     }
     if ((outcome, _main.finalEnd) case (final outcome?, final legEnd?)) end = _describe(legEnd, outcome);

@@ -5,13 +5,13 @@ import '../events.dart';
 import '../invitations/record.dart';
 import '../members.dart';
 import '../outcome.dart';
+import '../session/queries.dart';
 import '../wire/json.dart';
 import 'add.dart';
 import 'causes.dart';
 import 'live_call.dart';
 import 'phone.dart';
 import 'roster.dart';
-import 'take_back.dart';
 
 /// The members of one call as the app sees them, and the invitations with which this device adds members.
 final class Membership {
@@ -26,8 +26,6 @@ final class Membership {
   /// The frame of the transfer with which this device has left the call.
   Frame? _transferred;
 
-  /// The adds on a node that does not know the frame Add.
-  final _sent = <Outgoing>{};
   final changes = Events<List<Member>>();
   late final joins = Events<String>(onListen: announceJoins);
 
@@ -41,16 +39,14 @@ final class Membership {
 
   /// The invitations of this device that lead into the group and have not ended.
   List<Outgoing> get _cancelable => [
-    ...[..._sent, if (_call.isOpen && !ringsOn) ..._invited].where((invitation) => invitation.outcome == null),
+    if (_call.isOpen && !ringsOn) ..._invited.where((invitation) => invitation.outcome == null),
   ];
-
-  bool get _nodeRings => _phone.session.limits.hasAdds;
 
   Member? operator [](String user) => list.where((member) => member.user == user).firstOrNull;
 
   Future<Outcome> add(String user, Terms terms, {required bool consulted}) async {
     _checkAdd(user);
-    final outcome = await (_nodeRings ? _begin(user, terms, consulted: consulted).ended : _invite(user, terms));
+    final outcome = await _begin(user, terms, consulted: consulted).ended;
     if (outcome case Failed(:final error?) when _rejections.contains(error.cause)) throw error;
     bool rings() => this[user]?.state == MemberState.ringing;
     if (outcome is Accepted && rings()) await changes.stream.any((_) => !rings());
@@ -59,7 +55,6 @@ final class Membership {
 
   Future<void> transfer(String user, Terms terms) async {
     _checkAdd(user);
-    if (!_nodeRings) throw callError('GROUPS_UNSUPPORTED');
     final add = _begin(user, terms, isTransfer: true);
     final outcome = await add.ended;
     if (outcome is Accepted) {
@@ -70,7 +65,11 @@ final class Membership {
     throw callError(_call.state == CallState.active ? 'NOT_RINGING' : 'NO_SUCH_CALL');
   }
 
-  Future<void> takeBack() => takeTransferBack(_phone, _transferred ?? (throw callError('NO_SUCH_CALL')));
+  /// Takes the transfer back while it rings (docs/clients/protocol-groups.md, "Adding a user").
+  Future<void> takeBack() async {
+    final transfer = _transferred ?? (throw callError('NO_SUCH_CALL'));
+    await _phone.queries.ask(QueryKind.takeBack, () => {...transfer, 'takeBack': true});
+  }
 
   void _checkAdd(String user) {
     if (!_phone.groups) throw callError('GROUPS_UNSUPPORTED');
@@ -82,12 +81,6 @@ final class Membership {
     final add = Add(_call, _phone, user, terms, consulted: consulted, isTransfer: isTransfer);
     _adds.add(add);
     return add;
-  }
-
-  Future<Outcome> _invite(String user, Terms terms) {
-    final invitation = _call.record.owner.invite(user, terms);
-    _sent.add(invitation);
-    return invitation.ended.whenComplete(() => _sent.remove(invitation));
   }
 
   void cancelAdd(String user) {
@@ -105,7 +98,7 @@ final class Membership {
   /// The user hangs up. The node cancels the adds for which it rings.
   void leave() {
     final remaining = _call.leg.roster?.seated.length ?? 0;
-    ringsOn = _nodeRings && _call.state == CallState.active && _call.isOpen && remaining >= 2;
+    ringsOn = _call.state == CallState.active && _call.isOpen && remaining >= 2;
     _cancel(_cancelable);
   }
 
@@ -155,7 +148,7 @@ final class Membership {
     joins.close();
   }
 
-  /// An older node does not say who is cancelable, and an open call has no roster at first.
+  /// An open call has no roster at first, so only this device knows which rings it can cancel.
   Member _markCancelable(Member member) {
     if (member.state != MemberState.ringing) return member;
     if (!_cancelable.any((invitation) => invitation.peer == member.user)) return member;

@@ -74,9 +74,6 @@ final class PeerMessages extends SessionPart {
   }
 
   RingfleetException? _failure(_Message message) {
-    if (_session.welcome case Welcome(callGrace: null)) {
-      return const RingfleetException(ErrorCode.unavailable, 'this node is too old for messages');
-    }
     if (!_session.scheduler.isDue(message.until)) return null;
     return message.error ?? const RingfleetException(ErrorCode.timeout, 'no device has confirmed the message in time');
   }

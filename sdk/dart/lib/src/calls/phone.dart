@@ -221,7 +221,7 @@ final class Phone extends SessionPart {
     for (final call in _all) {
       call.flushAcks();
     }
-    if (session.welcome?.maxAbsence == null) return;
+    if (session.welcome == null) return;
     if (joinable) return _changeLegs((leg) => leg.logOut(session.scheduler.now));
     // No hang-up will bring the summary of the media.
     _changeLegs((leg) => leg.changed |= leg.media.hasConnected);
@@ -247,8 +247,7 @@ final class Phone extends SessionPart {
   }
 
   @override
-  void welcomed(Welcome welcome, {required bool first}) =>
-      _changeLegs((leg) => welcome.callGrace == null ? leg.markAway(session.scheduler.now) : leg.changed = true);
+  void welcomed(Welcome welcome, {required bool first}) => _changeLegs((leg) => leg.changed = true);
 
   @override
   void tick() => _changeLegs((_) {});

@@ -137,15 +137,7 @@ sealed class InvitationRecord {
 
 /// The options of an invitation. The constructor throws if a node would reject them.
 final class Terms {
-  Terms(
-    this.content,
-    this.channelId,
-    this.expire,
-    this.noResponse, {
-    required this.video,
-    this.addTo,
-    this.opensCall = false,
-  }) {
+  Terms(this.content, this.channelId, this.expire, this.noResponse, {required this.video, this.opensCall = false}) {
     checkText('content', content, maxTextBytes);
     checkText('channelId', channelId, maxChannelBytes);
     checkTimer('expire', expire);
@@ -157,9 +149,6 @@ final class Terms {
   final Duration? expire;
   final Duration? noResponse;
   final bool video;
-
-  /// The id of this device's leg in the call to which the invitation adds its callee.
-  final String? addTo;
   final bool opensCall;
 
   Frame? get timers => expire == null && noResponse == null
@@ -205,13 +194,11 @@ final class Outgoing extends InvitationRecord implements OutgoingInvitation {
 
   bool get opensCall => _terms.opensCall;
 
-  bool get _leadsIntoGroup => opensCall || _terms.addTo != null;
-
   /// Whether the invitation never merges with one that crosses it.
-  bool get isSeparate => _leadsIntoGroup || (group?.isOpen ?? false);
+  bool get isSeparate => opensCall || (group?.isOpen ?? false);
 
-  /// Whether the connected node must not get the Send, because it would ring the callee for a call of two.
-  bool get isUnsupported => _leadsIntoGroup && owner.session.welcome?.hasGroups == false;
+  /// Whether the Send must not go out, because the Login of this connection has not announced groups.
+  bool get isUnsupported => opensCall && owner.session.welcome?.hasGroups == false;
 
   Frame get sendFields => {
     'key': key,
@@ -220,8 +207,7 @@ final class Outgoing extends InvitationRecord implements OutgoingInvitation {
     'channelId': channelId,
     'video': video,
     'group': group?.id,
-    'conference': isSeparate && !_leadsIntoGroup,
-    'addTo': _terms.addTo,
+    'conference': isSeparate && !opensCall,
     'open': opensCall,
     'timers': _terms.timers,
   };

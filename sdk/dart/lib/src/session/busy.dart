@@ -47,10 +47,9 @@ final class Busy extends SessionPart {
   }
 
   void _flush() {
-    final welcome = _session.welcome;
-    if (!_unsent || welcome == null) return;
+    if (!_unsent || _session.welcome == null) return;
     _unsent = false;
-    if (welcome.hasBusy) _session.send({'busy': _setting?.frame});
+    _session.send({'busy': _setting?.frame});
   }
 
   @override

@@ -42,17 +42,16 @@ enum QueryKind {
     _ => false,
   };
 
-  bool isKnownTo(Welcome node) => switch (this) {
+  /// Whether the settings of the node allow the query.
+  bool isOfferedBy(Welcome node) => switch (this) {
     presence => node.hasPresence,
     missed => node.hasMissedCalls,
     markSeen => node.hasMissedSeen,
     delete => node.deletesCalls,
     history => node.hasHistory,
-    calls => node.maxAbsence != null,
     ice => node.hasIce,
-    add || takeBack => node.hasAdds,
-    doNotDisturb => node.hasDoNotDisturb,
     registerPush || unregisterPush => node.pushApps.isNotEmpty,
+    calls || add || takeBack || doNotDisturb => true,
   };
 }
 
@@ -141,7 +140,7 @@ final class Queries extends SessionPart {
         _fail(id, query.error ?? timedOut);
       } else if (welcome != null && kind == QueryKind.ice && !welcome.hasIce) {
         _pending.remove(id)?._answer.complete(const Json({}));
-      } else if (welcome != null && !kind.isKnownTo(welcome)) {
+      } else if (welcome != null && !kind.isOfferedBy(welcome)) {
         _fail(id, RingfleetException(ErrorCode.unavailable, 'this node cannot ${kind.purpose}'));
       } else {
         if (kind.lane != null) usedLanes.add(kind.lane);

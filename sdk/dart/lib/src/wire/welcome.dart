@@ -16,11 +16,11 @@ extension type const Welcome(Json _json) {
   /// The interval of the node's heartbeats; null if it sends none.
   int? get heartbeat => _json.flag('heartbeat') ? _json.integer('pingIntervalMs') : null;
 
-  /// Null if the node knows neither calls nor messages.
-  int? get callGrace => _json.optionalInteger('callGraceMs');
+  /// How long a call waits for a device that is not connected.
+  int get callGrace => _json.optionalInteger('callGraceMs') ?? 60000;
 
-  /// How long a call with media outlasts the connection. Null if the node knows neither media, hold nor joins.
-  int? get maxAbsence => _json.optionalInteger('maxAbsenceMs');
+  /// How long a call with media outlasts the connection.
+  int get maxAbsence => _json.optionalInteger('maxAbsenceMs') ?? 1800000;
 
   bool get tokenExpires => _json.integer('tokenRemainingMs') > 0;
   bool get hasPresence => _json.integer('maxPresenceUsers') > 0;
@@ -29,9 +29,6 @@ extension type const Welcome(Json _json) {
   bool get deletesCalls => _json.flag('deletesCalls');
   bool get hasHistory => _json.flag('history');
   bool get hasGroups => _json.integer('maxMembers') > 0;
-  bool get hasAdds => _json.flag('adds');
   bool get hasIce => _json.flag('ice');
-  bool get hasBusy => _json.flag('busy');
-  bool get hasDoNotDisturb => _json.flag('doNotDisturb');
   Iterable<Json> get pushApps => _json.objects('pushApps');
 }
