@@ -46,7 +46,7 @@ func (c Config) checkClusterAccess() error {
 				"Cluster.GossipKeys (a key: openssl rand -base64 32), or, on a network of their own, set Cluster.Insecure",
 			cluster.GossipAddress)
 	}
-	if cluster.Link == nil && cluster.TLS == nil {
+	if cluster.tuned.Link == nil && cluster.TLS == nil {
 		m.want(!isExposed(cluster.PeerAddress),
 			"Cluster.PeerAddress %q is not on loopback, and without certificates anyone who reaches it can read or forge "+
 				"messages: give each node Cluster.TLS, or, on a network of their own, set Cluster.Insecure",

@@ -50,7 +50,7 @@ func (c Config) check() error {
 		m = append(m, c.ClientTLS.checkServer("ClientTLS"))
 	}
 	traces := c.tracing()
-	m = append(m, c.checkGateway(), c.checkTimers(), c.checkLimits(), c.checkAccess(), c.Cluster.check(c.Name),
+	m = append(m, c.checkGateway(), c.checkTimers(), c.checkLimits(), c.checkAccess(), c.Cluster.check(),
 		c.Events.Check(), c.API.check(), c.checkStore(), c.checkPush(), c.LiveKit.settings().Check(), traces.Check())
 	return errors.Join(m...)
 }

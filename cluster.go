@@ -7,23 +7,13 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/cluster/membership"
 	"github.com/ringfleet/ringfleet/internal/node/peers"
+	"github.com/ringfleet/ringfleet/internal/node/tuning"
 )
 
 const defaultClusterName = "ringfleet"
-
-// Link carries messages to the other members of a cluster. The default is a *link.Stream, over TCP. A *link.Memory
-// connects nodes of one process.
-type Link interface {
-	cluster.Link
-	// Start starts the link. It calls receive for each message from another member.
-	Start(receive link.Receive) error
-	// Close closes the link. It does not call receive after that.
-	Close()
-}
 
 // ClusterConfig makes a node a member of a cluster, in which a device may connect to any node. With the zero value a
 // development node starts a cluster that only other nodes of this machine can join.
@@ -34,7 +24,7 @@ type ClusterConfig struct {
 	// have a namespace and the namespaces differ. The default is none.
 	Namespace string
 	// Zone is the node's availability zone, such as "eu-west-1a". Nodes keep copies of their state in another zone, so
-	// that the cluster can lose a whole zone. The default is none. A cluster with Members ignores it.
+	// that the cluster can lose a whole zone. The default is none.
 	Zone string
 	// Join lists the gossip addresses of other members. An entry is IP:port, name:port or file:PATH. A name may resolve to
 	// several addresses, and a file has one entry on each line. Entries are resolved again for each attempt to join.
@@ -49,8 +39,6 @@ type ClusterConfig struct {
 	// GossipKeys encrypt the gossip: 16, 24 or 32 bytes each. The first one encrypts, all of them decrypt. Only a
 	// development node on loopback can do without them. See [Node.SetGossipKeys].
 	GossipKeys [][]byte
-	// Gossip has further settings of the gossip, for tests.
-	Gossip GossipConfig
 	// PeerAddress is the host:port that the node listens on for messages from other members; port 0 picks a free port. The
 	// default is "127.0.0.1:7947".
 	PeerAddress string
@@ -76,22 +64,7 @@ type ClusterConfig struct {
 	// Build is the version that /status shows for this node.
 	Build string
 
-	// Link carries the messages between members. The node starts it, and closes it in Shutdown. The default is a link over
-	// TCP, at PeerAddress.
-	Link Link
-	// Members are the names of all members, including Config.Name, for a cluster whose members never change. If one of
-	// them is lost, so are its invitations. It needs a Link. All members must run the same release, so restart them
-	// together to upgrade. The default is none: members find each other by gossip.
-	Members []string
-}
-
-// GossipConfig has settings of the gossip for tests.
-type GossipConfig struct {
-	// Timing of the gossip.
-	Timing membership.Timing
-	// Network carries the gossip in memory, for nodes of one process. The default is none. With a Network the default of
-	// GossipAddress is the first free port from 7946 on.
-	Network *membership.Network
+	tuned tuning.ClusterSettings // only tests set it
 }
 
 const (
@@ -109,7 +82,7 @@ func (c ClusterConfig) withDefaults() ClusterConfig {
 	if c.PeerAddress == "" {
 		c.PeerAddress = defaultPeerAddress
 	}
-	if c.GossipAddress == "" && c.Gossip.Network != nil {
+	if c.GossipAddress == "" && c.tuned.Network != nil {
 		c.GossipAddress = anyGossipAddress
 	}
 	c.GossipAddress = cmp.Or(c.GossipAddress, defaultGossipAddress)
@@ -122,11 +95,11 @@ func (c ClusterConfig) withDefaults() ClusterConfig {
 
 // gossipsOnSockets reports whether other processes can reach the node's gossip.
 func (c *ClusterConfig) gossipsOnSockets() bool {
-	return len(c.Members) == 0 && c.Gossip.Network == nil
+	return len(c.tuned.Members) == 0 && c.tuned.Network == nil
 }
 
-// check returns the errors in c for the node called name.
-func (c *ClusterConfig) check(name string) error {
+// check returns the errors in c.
+func (c *ClusterConfig) check() error {
 	if c == nil {
 		return nil
 	}
@@ -136,16 +109,6 @@ func (c *ClusterConfig) check(name string) error {
 	}
 	if c.TLS != nil {
 		errs = append(errs, c.TLS.checkLink())
-	}
-	if len(c.Members) == 0 {
-		return errors.Join(errs...)
-	}
-	if c.Link == nil {
-		errs = append(errs,
-			errors.New("ringfleet: Cluster.Link: must be set with Cluster.Members: see link.NewNetwork"))
-	}
-	if !slices.Contains(c.Members, name) {
-		errs = append(errs, fmt.Errorf("ringfleet: Cluster.Members: this node's name %q is not among them", name))
 	}
 	return errors.Join(errs...)
 }
@@ -161,8 +124,8 @@ func (c ClusterConfig) peers(name string, boot uint64) *peers.Cluster {
 		Gossip: membership.Config{
 			Cluster: c.Name, Namespace: c.Namespace, Name: name, Boot: boot, Bind: c.GossipAddress, Advertise: c.GossipAdvertise,
 			Peer: c.PeerAdvertise, Gateway: c.ClientAdvertise, Build: c.Build, Seeds: c.Join, Keys: c.GossipKeys,
-			Timing: c.Gossip.Timing, Network: c.Gossip.Network, Zone: c.Zone,
+			Timing: c.tuned.Timing, Network: c.tuned.Network, Zone: c.Zone,
 		},
-		Members: c.Members, Link: c.Link, JoinTimeout: c.JoinTimeout, Stream: stream,
+		Members: c.tuned.Members, Link: c.tuned.Link, JoinTimeout: c.JoinTimeout, Stream: stream,
 	}
 }

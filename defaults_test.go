@@ -18,6 +18,7 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/node/tuning"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -54,7 +55,8 @@ func TestANodeThatWouldLoseDataInARestartFailsItsCheck(t *testing.T) {
 	server, err := postgres.Open("postgres://127.0.0.1:1/ringfleet") // it does not connect
 	must(t, err)
 	defer server.Close()
-	ownNetwork := &ringfleet.ClusterConfig{Link: new(link.Memory), Members: []string{"node"}}
+	ownNetwork := new(ringfleet.ClusterConfig)
+	*tuning.Cluster(ownNetwork) = tuning.ClusterSettings{Link: new(link.Memory), Members: []string{"node"}}
 	for waysOut, config := range map[string]ringfleet.Config{
 		"Store NoStore":         {},
 		"TicketKeys SpoolDir":   {Store: server, DeploymentID: "live"},
@@ -144,7 +146,7 @@ func restartable(t *testing.T, config ringfleet.Config) *testnode.Cluster {
 	c := testnode.NewCluster(t, link.NetworkOptions{})
 	c.Config, c.KeepDefaults = config, true
 	c.Adjust = func(config *ringfleet.Config) {
-		config.Cluster.Link.Close()
+		tuning.Cluster(config.Cluster).Link.Close()
 		config.Cluster = nil
 	}
 	c.Start("node")

@@ -23,7 +23,7 @@ var (
 
 // The errors of [Node.Drain] and [Node.AcceptMembers].
 var (
-	// ErrNotClustered means that the node is in no cluster, or in one whose members never change.
+	// ErrNotClustered means that the node is in no cluster.
 	ErrNotClustered = peers.ErrNotClustered
 	// ErrLastNode means that no other node serves, so this one cannot be drained.
 	ErrLastNode = node.ErrLastNode

@@ -62,8 +62,7 @@ func isTestBinary() bool { return flag.Lookup("test.v") != nil }
 // error. Further calls return the same error.
 //
 // A node with more than 1,000 devices in calls lets those calls end for as long as the deadline of ctx allows, and
-// moves only the remaining calls. So it may use most of that time. It waits for no call if ctx has no deadline, or if
-// the cluster has fixed members.
+// moves only the remaining calls. So it may use most of that time. It waits for no call if ctx has no deadline.
 func (n *Node) Shutdown(ctx context.Context) error { return n.node.Shutdown(ctx) }
 
 // Name returns the node's name.

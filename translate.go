@@ -14,6 +14,12 @@ import (
 )
 
 func init() {
+	tuning.Cluster = func(config any) *tuning.ClusterSettings {
+		if c, ok := config.(*ClusterConfig); ok {
+			return &c.tuned
+		}
+		return nil
+	}
 	tuning.Gateway = func(config any, change func(*gateway.Config)) {
 		if c, ok := config.(*Config); ok {
 			c.tune = append(slices.Clip(c.tune), change)

@@ -24,21 +24,6 @@ const (
 	cancelWait = time.Second
 )
 
-// AddLink is a [Link] whose node rings users for the device's call. The links of a [WebSocket] and of a node in the same
-// program implement it.
-type AddLink interface {
-	Link
-	// Add returns the state of the add's invitation, or nil if a cancel has found none. It may block until ctx is done,
-	// and is safe for concurrent use. Its errors are as for [HistoryLink], and the rejections of a send.
-	Add(ctx context.Context, add *invitation.Add) (*invitation.Notice, error)
-}
-
-// Add implements [AddLink].
-func (l *socket) Add(ctx context.Context, add *invitation.Add) (*invitation.Notice, error) {
-	state, err := requestSocket[wire.AddState](ctx, l, wire.Add{Add: *add})
-	return state.Notice, err
-}
-
 // Add rings another user for an active call, and returns how that invitation has ended. After an accept it also waits
 // until the user is a member. Of the options it uses Content, Timers and Consulted. The invitation is canceled when ctx is
 // done, when this user hangs up, or when the call ends. It goes on while this client has no connection, and after
@@ -49,10 +34,7 @@ func (l *socket) Add(ctx context.Context, add *invitation.Add) (*invitation.Noti
 func (call *Call) Add(ctx context.Context, user invitation.User, options CallOptions) (answer Answer, err error) {
 	add, err := call.newAdd(ctx, user, options)
 	if err == nil {
-		answer, err = call.addByNode(ctx, add)
-	}
-	if errors.Is(err, errors.ErrUnsupported) {
-		answer, err = call.addByInvitation(ctx, user, options)
+		answer, err = call.awaitAdd(ctx, add)
 	}
 	if err != nil {
 		return Answer{}, err
@@ -83,8 +65,6 @@ func (call *Call) Transfer(ctx context.Context, user invitation.User, options Ca
 		call.transfer = add
 		call.c.mu.Unlock()
 		call.HangUp("")
-	case errors.Is(err, errors.ErrUnsupported):
-		err = causeError(invitation.GroupsUnsupported)
 	case ctx.Err() != nil: // the ring may have begun
 		call.c.giveUpAdd(add)
 	case limited.Err() != nil: // the node does not answer, so waiting for the cancel is of no use
@@ -108,14 +88,8 @@ func (call *Call) TakeBack(ctx context.Context) error {
 	defer cancel()
 	add := *transfer
 	add.TakeBack = true
-	n, err := call.c.sendAdd(ctx, &add)
-	if err != nil && !errors.Is(err, errors.ErrUnsupported) {
-		return err
-	}
-	if n == nil || !n.Local.Terminal() || n.Local == invitation.LocalAcceptedByRemote { // the node is too old
-		return causeError(invitation.GroupsUnsupported)
-	}
-	return nil
+	_, err := call.c.sendAdd(ctx, &add)
+	return err
 }
 
 // Returned reports whether this call is a transfer of this user that has come back, and why. [Call.Peer] waits in it.
@@ -173,22 +147,20 @@ func (call *Call) rings(user invitation.User) bool {
 	return call.main.leg.MemberState(user) == invitation.MemberRinging
 }
 
-// sendAdd repeats an Add until it is answered. The error is [errors.ErrUnsupported] if the node or the link takes none.
+// sendAdd repeats an Add until it is answered. It returns the state of the add's invitation, or nil if a cancel has found
+// none.
 func (c *Client) sendAdd(ctx context.Context, add *invitation.Add) (*invitation.Notice, error) {
-	c.mu.Lock()
-	supported := c.nodeAdds
-	c.mu.Unlock()
-	if !supported {
-		return nil, errors.ErrUnsupported
-	}
 	var refused error // the last answer with a cause
-	n, err := queryUntilAvailable(ctx, c, func(link AddLink) (*invitation.Notice, error) {
-		n, err := link.Add(ctx, add)
+	n, err := untilAvailable(ctx, func() (*invitation.Notice, error) {
+		state, err := queryNode[wire.AddState](ctx, c, wire.Add{Add: *add})
 		if _, hasCause := errors.AsType[*invitation.Refusal](err); hasCause {
 			refused = err
 		}
-		return n, err
+		return state.Notice, err
 	})
+	if errors.Is(err, errors.ErrUnsupported) { // the node does not allow groups
+		return nil, causeError(invitation.GroupsUnsupported)
+	}
 	if err != nil && ctx.Err() != nil && refused != nil {
 		err = fmt.Errorf("client: the add has not begun: %w: %w", refused, context.Cause(ctx))
 	}
@@ -217,8 +189,8 @@ func (c *Client) giveUpAdd(add *invitation.Add) {
 	}
 }
 
-// addByNode sends an Add, and repeats it until its invitation has ended.
-func (call *Call) addByNode(ctx context.Context, add *invitation.Add) (Answer, error) {
+// awaitAdd sends an Add, and repeats it until its invitation has ended.
+func (call *Call) awaitAdd(ctx context.Context, add *invitation.Add) (Answer, error) {
 	inCall, stop := context.WithCancel(ctx)
 	defer stop()
 	go func() {
@@ -267,43 +239,7 @@ func (call *Call) await(ctx context.Context, ready func() bool) error {
 	return call.wait(ctx, ready)
 }
 
-// addByInvitation sends the invitation of an add from this device, for a node that does not take an Add.
-func (call *Call) addByInvitation(ctx context.Context, user invitation.User, options CallOptions) (Answer, error) {
-	c, l := call.c, call.c.NewLocalInvitation(user)
-	c.mu.Lock()
-	w, err := call.beginAdd(ctx, l, options)
-	c.unlockAndFlush()
-	if err != nil {
-		return Answer{}, err
-	}
-	if _, err = c.awaitAnswer(ctx, w); err == nil {
-		err = l.Wait(ctx)
-	}
-	c.mu.Lock()
-	defer c.unlockAndFlush()
-	call.adds = slices.DeleteFunc(call.adds, func(o *LocalInvitation) bool { return o == l })
-	if err != nil {
-		_ = l.withdraw(false) // it may have ended
-		return Answer{}, err
-	}
-	return (&branch{inv: &l.common}).answer(), nil
-}
-
-func (call *Call) beginAdd(ctx context.Context, l *LocalInvitation, options CallOptions) (*waiter, error) {
-	if err := call.addError(ctx); err != nil {
-		return nil, err
-	}
-	l.content, l.timers = options.Content, &options.Timers
-	l.channelID, l.video = call.main.inv.channelID, call.main.inv.video && !call.audioOnly
-	l.adds = &invitation.Addition{To: call.main.id()}
-	w, err := l.beginSend()
-	if err == nil {
-		call.adds = append(call.adds, l)
-	}
-	return w, err
-}
-
-// cancelAdds cancels the invitations into a call that this side leaves.
+// cancelAdds cancels the first invitations of an open call that this side leaves.
 func (call *Call) cancelAdds() {
 	for _, l := range call.adds {
 		_ = l.withdraw(false) // it may have ended, or have been confirmed
@@ -313,7 +249,7 @@ func (call *Call) cancelAdds() {
 // leaveRinging lets the first invitations of an open call ring on if the call continues without its host. It removes
 // them from call.adds, so that cancelAdds does not cancel them.
 func (call *Call) leaveRinging() {
-	if call.c.nodeAdds && call.state() == CallActive && call.main.leg.Seated() > 1 {
-		call.adds = slices.DeleteFunc(call.adds, func(l *LocalInvitation) bool { return l.adds.Open })
+	if call.state() == CallActive && call.main.leg.Seated() > 1 {
+		call.adds = nil
 	}
 }

@@ -2,8 +2,10 @@ package client
 
 import (
 	"context"
+	"errors"
 	"testing"
 
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -23,6 +25,10 @@ func (i *instantNode) Dial(_ context.Context, _ invitation.Login, receiver Recei
 	}
 	receiver.Receive(invitation.Down{Welcome: &invitation.Welcome{Stamp: 1}})
 	return i, nil
+}
+
+func (*instantNode) Request(context.Context, wire.RequestBody) (wire.ReplyBody, error) {
+	return nil, errors.ErrUnsupported
 }
 
 func (i *instantNode) Close() error { return nil }

@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -23,6 +24,11 @@ type Link interface {
 	// returns an error. After an error the client closes the link and dials again. Neither side changes what up points to
 	// afterwards; a repeated request is the same pointer again.
 	Say(up invitation.Up) error
+	// Request sends a request that the node answers without the device's home, and returns the body of the reply. It may
+	// block until ctx is done, and is safe for concurrent use. The error is or wraps an [invitation.CallError], or
+	// [errors.ErrUnsupported] if the node does not answer such requests. Any other error means that the connection was
+	// lost.
+	Request(ctx context.Context, body wire.RequestBody) (wire.ReplyBody, error)
 	// Close ends the connection without a logout. It may be called more than once.
 	Close() error
 }

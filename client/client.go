@@ -120,10 +120,8 @@ type Client struct {
 
 	phase      phase
 	canResume  bool  // the next login resumes the session
-	nodeAdds   bool  // the node of the last Welcome takes an Add
 	loggingOut bool  // Logout was called
 	logoutSent bool  // the logout was sent
-	reportAll  bool  // the node asked for all reports (Welcome.Tell)
 	timerArmed bool  // timer is running
 	delivering bool  // a goroutine delivers events
 	freeCount  uint8 // length of freeWaiters

@@ -259,41 +259,31 @@ func (c *Client) newLogin() invitation.Login {
 	return login
 }
 
-// receiveWelcome handles the answer to the login. A later Welcome on the same connection asks for all reports, because
-// the node has lost its state.
+// receiveWelcome handles the answer to the login. A later Welcome on the same connection changes only the stamp.
 func (c *Client) receiveWelcome(conn *connection, w *invitation.Welcome) {
 	c.stamp, c.canResume = w.Stamp, true
 	if c.lazy != nil {
 		c.lazy.unwelcomed, c.lazy.refusals, c.lazy.tokenRefused = 0, 0, false
 	}
-	first := !conn.welcomed
-	switch {
-	case first:
-		conn.welcomed, conn.groups = true, w.MaxMembers > 0
-		c.nodeAdds = w.Adds
-		conn.callGrace, conn.maxAbsence = wholeSeconds(w.CallGrace), wholeSeconds(w.MaxAbsence)
-		conn.wake()
-		c.ignoreSleep()
-		c.sendBusy()
-		c.phase, conn.since = online, c.now()
-		if r := c.lazy; r != nil {
-			r.cancelConnect, r.cancelLogin = nil, nil
-			r.forgetAt = 0
-			conn.silences, r.silences = r.silences, 0
-			c.freeLazy()
-		}
-		c.emitSession(SessionConnected, nil)
-	case w.Tell:
-		c.queueAllReports()
-	default:
+	if conn.welcomed {
 		return
 	}
-	c.reportAll = w.Tell
-	c.sendQueuedReports(reportBurst)
-	if first { // before the requests, so that a hang-up comes before the next call
-		c.readLazy().phone.welcome(conn)
-		c.rejectUnsupported()
+	conn.welcomed, conn.groups = true, w.MaxMembers > 0
+	conn.callGrace, conn.maxAbsence = wholeSeconds(w.CallGrace), wholeSeconds(w.MaxAbsence)
+	conn.wake()
+	c.ignoreSleep()
+	c.sendBusy()
+	c.phase, conn.since = online, c.now()
+	if r := c.lazy; r != nil {
+		r.cancelConnect, r.cancelLogin = nil, nil
+		r.forgetAt = 0
+		conn.silences, r.silences = r.silences, 0
+		c.freeLazy()
 	}
+	c.emitSession(SessionConnected, nil)
+	c.sendQueuedReports(reportBurst)
+	c.readLazy().phone.welcome(conn) // before the requests, so that a hang-up comes before the next call
+	c.rejectUnsupported()
 	if c.pending.len()+c.live.n > 0 {
 		c.writeLazy().fastRetryUntil = c.now() + fastRetryTime
 	}
@@ -307,9 +297,6 @@ func (c *Client) receiveWelcome(conn *connection, w *invitation.Welcome) {
 	}
 	for inv := c.live.first; inv != nil; inv = inv.next {
 		inv.awaitsNotice = true
-		if w.Tell {
-			inv.recoveringSince = max(c.now(), 1)
-		}
 	}
 	if c.live.n > 0 {
 		c.scheduleAudit()

@@ -8,13 +8,6 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// DeleteLink is a [Link] that can delete calls from the call log. The links of a [WebSocket] and of a node in the same
-// program implement it. Its method blocks and fails like the method of [MissedLink].
-type DeleteLink interface {
-	Link
-	DeleteCalls(ctx context.Context, d invitation.Deletion) error
-}
-
 // DeleteCalls deletes up to [invitation.MaxDeletedCalls] calls from the missed and recent calls, for all devices of the
 // user. It ignores ids that are not in these lists, and waits and fails like [Client.MarkMissedCallsSeen].
 func (c *Client) DeleteCalls(ctx context.Context, ids ...invitation.ID) error {
@@ -33,14 +26,6 @@ func (c *Client) ClearCallLog(ctx context.Context, until time.Time) error {
 }
 
 func (c *Client) deleteCalls(ctx context.Context, d invitation.Deletion) error {
-	_, err := queryUntilAvailable(ctx, c, func(link DeleteLink) (struct{}, error) {
-		return struct{}{}, link.DeleteCalls(ctx, d)
-	})
-	return err
-}
-
-// DeleteCalls implements [DeleteLink].
-func (l *socket) DeleteCalls(ctx context.Context, d invitation.Deletion) error {
-	_, err := requestSocket[wire.Missed](ctx, l, wire.MissedQuery{Delete: &d})
+	_, err := queryUntilAvailable[wire.Missed](ctx, c, wire.MissedQuery{Delete: &d})
 	return err
 }

@@ -8,16 +8,6 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// DoNotDisturbLink is a [Link] that can read and set its user's do-not-disturb. The links of a [WebSocket] and of a
-// node in the same program implement it.
-type DoNotDisturbLink interface {
-	Link
-	// DoNotDisturb replaces the state with set, unless set is nil, and returns the state after that. It may block until
-	// ctx is done, and is safe for concurrent use. The error is an [invitation.CallError], or wraps one; any other error
-	// means that the connection was lost.
-	DoNotDisturb(ctx context.Context, set *invitation.Busy) (invitation.Busy, error)
-}
-
 // SetDoNotDisturb refuses new invitations to the user for a time of at most 49 days; 0 ends that. Calls are refused as
 // with [Client.SetBusy], but the state belongs to the user. It outlasts this client, and every device of the user and
 // the back end can read, replace and end it.
@@ -26,8 +16,7 @@ type DoNotDisturbLink interface {
 //
 // SetDoNotDisturb returns when the change is in effect. After a node was lost, and while the client has no connection,
 // it waits until ctx is done; then the change may or may not have taken effect. The error is INVALID_ARGUMENT for a
-// response that [RemoteInvitation.Accept] would reject, LIMIT_EXCEEDED as a [RetryError] for too many requests, and
-// [errors.ErrUnsupported] for an older node.
+// response that [RemoteInvitation.Accept] would reject, and LIMIT_EXCEEDED as a [RetryError] for too many requests.
 func (c *Client) SetDoNotDisturb(ctx context.Context, d time.Duration, response string) error {
 	if err := checkResponse(response); err != nil {
 		return err
@@ -43,13 +32,6 @@ func (c *Client) DoNotDisturb(ctx context.Context) (invitation.Busy, error) {
 }
 
 func (c *Client) doNotDisturb(ctx context.Context, set *invitation.Busy) (invitation.Busy, error) {
-	return queryUntilAvailable(ctx, c, func(link DoNotDisturbLink) (invitation.Busy, error) {
-		return link.DoNotDisturb(ctx, set)
-	})
-}
-
-// DoNotDisturb implements [DoNotDisturbLink].
-func (l *socket) DoNotDisturb(ctx context.Context, set *invitation.Busy) (invitation.Busy, error) {
-	answer, err := requestSocket[wire.DoNotDisturbState](ctx, l, wire.DoNotDisturb{Set: set})
+	answer, err := queryUntilAvailable[wire.DoNotDisturbState](ctx, c, wire.DoNotDisturb{Set: set})
 	return answer.State, err
 }

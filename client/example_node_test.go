@@ -2,9 +2,11 @@ package client_test
 
 import (
 	"context"
+	"errors"
 	"sync"
 
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -75,6 +77,10 @@ func (n *fakeNode) remote(c *fakeCall, state invitation.RemoteState, with invita
 	with.ID, with.Side, with.Peer, with.Remote = c.id, invitation.Callee, c.caller, state
 	with.Content, with.ChannelID = c.send.Content, c.send.ChannelID
 	n.send(c.send.Callee, invitation.Down{Notice: &with})
+}
+
+func (*fakeLink) Request(context.Context, wire.RequestBody) (wire.ReplyBody, error) {
+	return nil, errors.ErrUnsupported
 }
 
 func (l *fakeLink) Close() error { return nil }

@@ -2,9 +2,11 @@ package client
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -64,6 +66,10 @@ func (l *scriptedLink) Say(up invitation.Up) error {
 	defer l.mu.Unlock()
 	l.sent = append(l.sent, up)
 	return l.sendErr
+}
+
+func (*scriptedLink) Request(context.Context, wire.RequestBody) (wire.ReplyBody, error) {
+	return nil, errors.ErrUnsupported
 }
 
 func (l *scriptedLink) Close() error {

@@ -15,7 +15,7 @@ func TestWordThatGotLost(t *testing.T) {
 		r := f.receiveInvitation("1")
 		f.link().takeSent()
 		time.Sleep(time.Second)
-		f.askForAllReports()
+		f.askForReport(r.ID(), invitation.Callee)
 		report := invitation.Word{Kind: invitation.WordSeen, ID: r.ID(), Side: invitation.Callee}
 		f.wantSent(true, report, nil)
 		time.Sleep(auditAfter)

@@ -130,7 +130,7 @@ func (x *fuzzRun) sessionStep() {
 		}
 	case 4:
 		b := x.byte()
-		x.receive(invitation.Down{Welcome: &invitation.Welcome{Stamp: uint64(b), Tell: b&1 != 0}})
+		x.receive(invitation.Down{Welcome: &invitation.Welcome{Stamp: uint64(b)}})
 	case 5:
 		n := x.notice()
 		x.receive(invitation.Down{Retell: &invitation.Retell{ID: n.ID, Side: n.Side}})

@@ -8,28 +8,12 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// ICELink is a [Link] that can ask for STUN and TURN servers. The links of a [WebSocket] and of a node in the same
-// program implement it.
-type ICELink interface {
-	Link
-	// ICEConfiguration may block until ctx is done, and is safe for concurrent use. Its errors are as for [HistoryLink].
-	ICEConfiguration(ctx context.Context) (invitation.ICEConfiguration, error)
-}
-
-// ICEConfiguration implements [ICELink].
-func (l *socket) ICEConfiguration(ctx context.Context) (invitation.ICEConfiguration, error) {
-	answer, err := requestSocket[wire.ICE](ctx, l, wire.ICEQuery{})
-	return invitation.ICEConfiguration(answer), err
-}
-
 // ICEConfiguration returns the node's STUN and TURN servers, with new credentials. Ask again before an ICE restart. The
 // result is empty if the node has no servers. While the client has no connection, it waits until ctx is done.
 func (call *Call) ICEConfiguration(ctx context.Context) (invitation.ICEConfiguration, error) {
-	servers, err := queryUntilAvailable(ctx, call.c, func(link ICELink) (invitation.ICEConfiguration, error) {
-		return link.ICEConfiguration(ctx)
-	})
+	servers, err := queryUntilAvailable[wire.ICE](ctx, call.c, wire.ICEQuery{})
 	if errors.Is(err, errors.ErrUnsupported) {
-		return servers, nil
+		err = nil
 	}
-	return servers, err
+	return invitation.ICEConfiguration(servers), err
 }

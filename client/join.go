@@ -13,35 +13,16 @@ import (
 // ErrPeerJoined means that a new leg has replaced the other side of a call, and gets none of the earlier texts.
 var ErrPeerJoined = errors.New("client: the other side has restarted or moved before the text was acknowledged")
 
-// CallsLink is a [Link] that can query its user's ongoing calls. The links of a [WebSocket] and of a node in the same
-// program implement it.
-type CallsLink interface {
-	Link
-	// OngoingCalls may block until ctx is done, and is safe for concurrent use. Its errors are as for [HistoryLink].
-	OngoingCalls(ctx context.Context) ([]invitation.OngoingCall, error)
-}
-
-// OngoingCalls implements [CallsLink].
-func (l *socket) OngoingCalls(ctx context.Context) ([]invitation.OngoingCall, error) {
-	answer, err := requestSocket[wire.OngoingCalls](ctx, l, wire.CallsQuery{})
-	return answer.Calls, err
-}
-
 // OngoingCalls returns the user's calls that this client can [Client.Join]: those on the user's other devices, and those
-// that an earlier run of the program has left. It returns none if the node is too old for that.
+// that an earlier run of the program has left.
 //
 // While the client has no connection, it waits until ctx is done. LIMIT_EXCEEDED, for queries that come too often, is a
 // [RetryError].
 func (c *Client) OngoingCalls(ctx context.Context) ([]invitation.OngoingCall, error) {
-	calls, err := queryUntilAvailable(ctx, c, func(link CallsLink) ([]invitation.OngoingCall, error) {
-		return link.OngoingCalls(ctx)
-	})
-	if errors.Is(err, errors.ErrUnsupported) {
-		return nil, nil
-	}
+	answer, err := queryUntilAvailable[wire.OngoingCalls](ctx, c, wire.CallsQuery{})
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return slices.DeleteFunc(calls, func(o invitation.OngoingCall) bool {
+	return slices.DeleteFunc(answer.Calls, func(o invitation.OngoingCall) bool {
 		b := c.readLazy().phone.seatIn(callID(&o))
 		return b != nil && b.leg.Answered() || o.Roster != nil && !c.options.Groups
 	}), err

@@ -30,8 +30,8 @@ func TestSetKey(t *testing.T) {
 	})
 }
 
-// TestKeyOfAnotherInvitation: an older node answers a send with the invitation that has the same key, even if that
-// invitation has another callee. That answer must not count for the new invitation.
+// TestKeyOfAnotherInvitation: a send is answered with the invitation that has the same key and another callee. That
+// answer must not count for the new invitation.
 func TestKeyOfAnotherInvitation(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		l := f.client.NewLocalInvitation("carol")

@@ -8,23 +8,6 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// PresenceLink is a [Link] that can query which users are online. The links of a [WebSocket] and of a node in the same
-// program implement it.
-type PresenceLink interface {
-	Link
-	// Presence returns which of the users are online, without those that the connection's user may not invite. It may
-	// block until ctx is done, and is safe for concurrent use. The error is an [invitation.CallError], or wraps one; any
-	// other error means that the connection was lost.
-	Presence(ctx context.Context, users []invitation.User) (map[invitation.User]invitation.Presence, error)
-}
-
-// PresenceDetailsLink is a [PresenceLink] that can also query the activity of users.
-type PresenceDetailsLink interface {
-	PresenceLink
-	// PresenceDetails is like Presence, with the activity of each user.
-	PresenceDetails(ctx context.Context, users []invitation.User) (map[invitation.User]invitation.PresenceDetails, error)
-}
-
 // Presence asks which of the users are online, which means that they have a connected device now. It takes at most
 // [invitation.MaxPresenceUsers] users.
 //
@@ -45,9 +28,8 @@ func (c *Client) Presence(
 	if err := checkPresenceQuery(users); err != nil {
 		return nil, err
 	}
-	return queryNode(ctx, c, func(link PresenceLink) (map[invitation.User]invitation.Presence, error) {
-		return link.Presence(ctx, users)
-	})
+	answer, err := queryNode[wire.Presence](ctx, c, wire.PresenceQuery{Users: users})
+	return answer.Users, err
 }
 
 // PresenceDetails is like [Client.Presence], and also says who is in a call or has do-not-disturb. The activity of a
@@ -61,13 +43,8 @@ func (c *Client) PresenceDetails(
 	if err := checkPresenceQuery(users); err != nil {
 		return nil, err
 	}
-	return queryNode(ctx, c, func(link PresenceLink) (map[invitation.User]invitation.PresenceDetails, error) {
-		if link, ok := link.(PresenceDetailsLink); ok {
-			return link.PresenceDetails(ctx, users)
-		}
-		found, err := link.Presence(ctx, users)
-		return wire.Presence{Users: found}.Details(), err
-	})
+	answer, err := queryNode[wire.Presence](ctx, c, wire.PresenceQuery{Users: users, WithActivity: true})
+	return answer.Details(), err
 }
 
 func checkPresenceQuery(users []invitation.User) error {
@@ -76,29 +53,4 @@ func checkPresenceQuery(users []invitation.User) error {
 			len(users), invitation.MaxPresenceUsers, invitation.InvalidArgument)
 	}
 	return nil
-}
-
-// Presence implements [PresenceLink].
-func (l *socket) Presence(
-	ctx context.Context, users []invitation.User,
-) (map[invitation.User]invitation.Presence, error) {
-	answer, err := l.queryPresence(ctx, wire.PresenceQuery{Users: users})
-	return answer.Users, err
-}
-
-// PresenceDetails implements [PresenceDetailsLink].
-func (l *socket) PresenceDetails(
-	ctx context.Context, users []invitation.User,
-) (map[invitation.User]invitation.PresenceDetails, error) {
-	answer, err := l.queryPresence(ctx, wire.PresenceQuery{Users: users, WithActivity: true})
-	return answer.Details(), err
-}
-
-func (l *socket) queryPresence(ctx context.Context, q wire.PresenceQuery) (wire.Presence, error) {
-	limit := int(l.nodeInfo().MaxPresence)
-	if len(q.Users) > limit && limit > 0 {
-		return wire.Presence{}, fmt.Errorf("client: presence of %d users: the node accepts %d: %w", len(q.Users), limit,
-			invitation.InvalidArgument)
-	}
-	return requestSocket[wire.Presence](ctx, l, q)
 }

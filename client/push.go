@@ -8,14 +8,6 @@ import (
 	"github.com/ringfleet/ringfleet/push"
 )
 
-// PushLink is a [Link] that can register its device for pushes. The links of a [WebSocket] and of a node in the same
-// program implement it. Its methods block and fail like the method of [DoNotDisturbLink].
-type PushLink interface {
-	Link
-	RegisterPush(ctx context.Context, r push.Registration) error
-	UnregisterPush(ctx context.Context, app, token string) error
-}
-
 // RegisterPush lets the nodes wake this device for the user's calls. Call it after each Login, and when the token
 // changes. It uses the app, the token and the provider's fields of r. The registration outlasts a Logout.
 //
@@ -25,7 +17,8 @@ type PushLink interface {
 // connection, it waits until ctx is done. The error is INVALID_ARGUMENT for an unknown app or an unusable token,
 // LIMIT_EXCEEDED as a [RetryError] for too many requests, and [errors.ErrUnsupported] if the node sends no pushes.
 func (c *Client) RegisterPush(ctx context.Context, r push.Registration) error {
-	if err := c.requestPush(ctx, func(link PushLink) error { return link.RegisterPush(ctx, r) }); err != nil {
+	request := wire.PushRequest{App: r.App, Token: r.Token, FID: r.FID, Sandbox: r.Sandbox, P256DH: r.P256DH, Auth: r.Auth}
+	if _, err := queryUntilAvailable[wire.PushAnswer](ctx, c, request); err != nil {
 		return err
 	}
 	c.mu.Lock()
@@ -43,7 +36,8 @@ func (c *Client) RegisterPush(ctx context.Context, r push.Registration) error {
 // Without a token the error is INVALID_ARGUMENT if [Options.Device] is empty and this client has registered nothing,
 // because the registration of an earlier start then has another device id.
 func (c *Client) UnregisterPush(ctx context.Context, app, token string) error {
-	if err := c.requestPush(ctx, func(link PushLink) error { return link.UnregisterPush(ctx, app, token) }); err != nil {
+	request := wire.PushRequest{Unregister: true, App: app, Token: token}
+	if _, err := queryUntilAvailable[wire.PushAnswer](ctx, c, request); err != nil {
 		return err
 	}
 	c.mu.Lock()
@@ -58,22 +52,3 @@ func (c *Client) UnregisterPush(ctx context.Context, app, token string) error {
 }
 
 func (c *Client) hasRandomDevice() bool { return c.options.Device == "" }
-
-func (c *Client) requestPush(ctx context.Context, request func(PushLink) error) error {
-	_, err := queryUntilAvailable(ctx, c, func(link PushLink) (struct{}, error) { return struct{}{}, request(link) })
-	return err
-}
-
-// RegisterPush implements [PushLink].
-func (l *socket) RegisterPush(ctx context.Context, r push.Registration) error {
-	_, err := requestSocket[wire.PushAnswer](ctx, l, wire.PushRequest{
-		App: r.App, Token: r.Token, FID: r.FID, Sandbox: r.Sandbox, P256DH: r.P256DH, Auth: r.Auth,
-	})
-	return err
-}
-
-// UnregisterPush implements [PushLink].
-func (l *socket) UnregisterPush(ctx context.Context, app, token string) error {
-	_, err := requestSocket[wire.PushAnswer](ctx, l, wire.PushRequest{Unregister: true, App: app, Token: token})
-	return err
-}

@@ -4,16 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"reflect"
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// queryNode runs query, and repeats it on the next connection when one is lost, until ctx is done. The error is
-// [errors.ErrUnsupported] if the link is not an L.
-func queryNode[L Link, T any](ctx context.Context, c *Client, query func(L) (T, error)) (none T, err error) {
+// queryNode sends a request, and repeats it on the next connection when one is lost, until ctx is done. A is the type of
+// the reply's body.
+func queryNode[A wire.ReplyBody](ctx context.Context, c *Client, body wire.RequestBody) (none A, err error) {
 	c.mu.Lock()
 	c.writeLazy().queries++
 	c.mu.Unlock()
@@ -28,15 +27,12 @@ func queryNode[L Link, T any](ctx context.Context, c *Client, query func(L) (T, 
 		if err != nil {
 			return none, err
 		}
-		asked, ok := link.(L)
-		if !ok {
-			return none, fmt.Errorf("client: a %T is no %v: %w", link, reflect.TypeFor[L](), errors.ErrUnsupported)
+		reply, err := link.Request(ctx, body)
+		if answer, ok := reply.(A); ok && err == nil {
+			return answer, nil
 		}
-		found, err := query(asked)
-		var code invitation.CallError
-		switch {
-		case err == nil, errors.As(err, &code), errors.Is(err, errors.ErrUnsupported):
-			return found, err
+		if _, isAnswer := errors.AsType[invitation.CallError](err); isAnswer || errors.Is(err, errors.ErrUnsupported) {
+			return none, err
 		}
 		if wait(ctx, firstBackoff) != nil { // the client may not have noticed the loss yet
 			return none, fmt.Errorf("client: stopped waiting for the answer to a query: %w", context.Cause(ctx))
@@ -44,12 +40,15 @@ func queryNode[L Link, T any](ctx context.Context, c *Client, query func(L) (T, 
 	}
 }
 
-// queryUntilAvailable is queryNode, but also repeats the query after UNAVAILABLE.
-func queryUntilAvailable[L Link, T any](
-	ctx context.Context, c *Client, query func(L) (T, error),
-) (none T, err error) {
+// queryUntilAvailable is queryNode, but also repeats the request after UNAVAILABLE.
+func queryUntilAvailable[A wire.ReplyBody](ctx context.Context, c *Client, body wire.RequestBody) (A, error) {
+	return untilAvailable(ctx, func() (A, error) { return queryNode[A](ctx, c, body) })
+}
+
+// untilAvailable repeats a query after UNAVAILABLE, until ctx is done.
+func untilAvailable[A any](ctx context.Context, query func() (A, error)) (none A, err error) {
 	for {
-		found, err := queryNode(ctx, c, query)
+		found, err := query()
 		if !errors.Is(err, invitation.Unavailable) {
 			return found, err
 		}
@@ -93,25 +92,23 @@ type queries struct {
 	lost    bool
 }
 
-var (
-	errQueryLost   = errors.New("client: the connection was lost before a query was answered")
-	errWrongAnswer = errors.New("client: the node answered a query of another kind")
-)
+var errQueryLost = errors.New("client: the connection was lost before a query was answered")
 
 // queryInterval is how often an unanswered query is repeated on its connection.
 const queryInterval = 3 * time.Second
 
-// requestSocket sends a request, and returns the body of its reply, which has the type A.
-func requestSocket[A wire.ReplyBody](ctx context.Context, l *socket, body wire.RequestBody) (none A, err error) {
+// Request implements [Link].
+func (l *socket) Request(ctx context.Context, body wire.RequestBody) (wire.ReplyBody, error) {
+	limit := int(l.nodeInfo().MaxPresence)
+	if q, ok := body.(wire.PresenceQuery); ok && limit > 0 && len(q.Users) > limit {
+		return nil, fmt.Errorf("client: presence of %d users: the node accepts %d: %w", len(q.Users), limit,
+			invitation.InvalidArgument)
+	}
 	reply, err := l.query(ctx, body)
 	if err != nil {
-		return none, err
+		return nil, err
 	}
-	answer, ok := reply.Body.(A)
-	if !ok {
-		return none, errWrongAnswer
-	}
-	return answer, callError(reply.Error, reply.RetryAfter, reply.Refusal())
+	return reply.Body, callError(reply.Error, reply.RetryAfter, reply.Refusal())
 }
 
 // query sends a request until its reply arrives.

@@ -257,7 +257,7 @@ func (c *Client) receiveSendAnswer(p *pending, a *invitation.Answer) {
 	}
 	hasNotice := a.Notice != nil && a.Notice.Side == invitation.Caller && !a.Notice.ID.IsZero()
 	if hasNotice && a.Notice.Peer != "" && a.Notice.Peer != inv.peer {
-		hasNotice, code = false, invitation.AlreadySent // the key is another invitation's; older nodes answer OK
+		hasNotice, code = false, invitation.AlreadySent // the key is another invitation's
 	}
 	switch {
 	case hasNotice && (a.Notice.Local.Terminal() || code == invitation.OK && a.Notice.Local != invitation.LocalIdle):

@@ -7,8 +7,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// This file helps to recover a node that has lost its state. The node asks for all reports (a Welcome with Tell) or for
-// one (a Retell); the client sends them, and repeats its sends. The application does not notice.
+// This file helps to recover a node that has lost its state. A login has the client's reports, and the node asks for a
+// single report with a Retell. The client then also repeats its sends. The application does not notice.
 
 const (
 	reportBurst       = 100 // reports sent at once; a node limits the rate of frames
@@ -65,8 +65,7 @@ func (c *Client) loginReports() (reports []invitation.Word, more bool) {
 			all = append(all, inv)
 		}
 	}
-	// The carrier may also cut the list to the node's frame size, and older nodes do not ask for the rest. So the most
-	// urgent reports come first.
+	// The carrier may also cut the list to the node's frame size, so the most urgent reports come first.
 	slices.SortStableFunc(all, func(a, b *common) int { return b.urgency() - a.urgency() })
 	room := maxLoginResponses
 	for _, inv := range all {
@@ -115,23 +114,8 @@ func (inv *common) urgency() int {
 	return 0
 }
 
-// queueAllReports queues the reports on all invitations, for a later Welcome with Tell.
-func (c *Client) queueAllReports() {
-	c.trimEnded()
-	var all []*common
-	for _, l := range [...]*list{&c.live, &c.ended} {
-		for inv := l.first; inv != nil; inv = inv.next {
-			all = append(all, inv)
-		}
-	}
-	c.queueReports(all)
-	for p := range c.pending.all {
-		p.interval = minRetryInterval
-	}
-}
-
-// sendQueuedReports sends at most n queued reports, and schedules the others. Only nodes that asked for reports get
-// WordSent, because older nodes do not know it.
+// sendQueuedReports sends at most n queued reports, and schedules the others. It leaves out WordSent, because the node
+// needs the whole send for such an invitation, and asks for it with a Retell.
 func (c *Client) sendQueuedReports(n int) {
 	t := c.readLazy().unsentReports
 	if t == nil {
@@ -139,7 +123,7 @@ func (c *Client) sendQueuedReports(n int) {
 	}
 	n = min(n, len(t.invitations))
 	for _, inv := range t.invitations[:n] {
-		if w := inv.stateReport(); c.reportAll || w.Kind != invitation.WordSent {
+		if w := inv.stateReport(); w.Kind != invitation.WordSent {
 			c.sendReportNow(inv, w)
 		}
 	}

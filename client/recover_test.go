@@ -24,9 +24,10 @@ func (f *fixture) wantResend(again, first *invitation.Call) {
 	}
 }
 
-// askForAllReports sends the Welcome of a session that has lost its state.
-func (f *fixture) askForAllReports() {
-	f.link().receiver.Receive(invitation.Down{Welcome: &invitation.Welcome{Stamp: 9, Tell: true}})
+// reconnect loses the connection, and waits for the next one.
+func (f *fixture) reconnect() {
+	f.link().receiver.Lost(io.EOF)
+	time.Sleep(firstBackoff)
 	synctest.Wait()
 }
 
@@ -130,12 +131,6 @@ func TestCallerTellsWhatTheNodeForgot(t *testing.T) {
 				report := tt.report
 				report.ID, report.Side = id, invitation.Caller
 
-				f.askForAllReports()
-				switch reports := f.link().takeReports(); {
-				case tt.name == "settled" && len(reports) == 0:
-				case len(reports) != 1 || reports[0] != report:
-					f.Fatalf("told %+v, want %+v", reports, report)
-				}
 				for range 2 { // the node asks because it has lost earlier reports
 					f.askForReport(id, invitation.Caller)
 					calls, reports := split(f.link().takeSent())
@@ -265,8 +260,6 @@ func TestCalleeTellsWhatTheNodeForgot(t *testing.T) {
 				f.link().takeSent()
 				report := tt.report
 				report.ID, report.Side = id, invitation.Callee
-				f.askForAllReports()
-				f.wantSent(tt.name != "settled", report, tt.calls)
 				for range 2 {
 					f.askForReport(id, invitation.Callee)
 					f.wantSent(true, report, tt.calls)
@@ -297,7 +290,7 @@ func (f *fixture) wantSent(sent bool, report invitation.Word, requests []invitat
 	}
 }
 
-// TestResumeBringsEveryWord: a resuming Login already has all the reports that a Welcome with Tell would ask for.
+// TestResumeBringsEveryWord: a resuming Login has all the reports.
 func TestResumeBringsEveryWord(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		l, r := f.sendInvitation(), f.receiveInvitation("1")
@@ -361,7 +354,8 @@ func TestCancelAndRecovery(t *testing.T) {
 func TestForgottenAfterAll(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		l, r := f.sendInvitation(), f.receiveInvitation("1")
-		f.askForAllReports()
+		f.askForReport(l.ID(), invitation.Caller)
+		f.askForReport(r.ID(), invitation.Callee)
 		for range 4 {
 			time.Sleep(auditAfter)
 			synctest.Wait()
@@ -385,7 +379,7 @@ func TestEndedSendIsNotRepeated(t *testing.T) {
 		f.wantRequest(invitation.Send)
 		f.noticeLocal(l, invitation.Notice{Local: invitation.LocalFailure, Reason: invitation.CalleeOffline})
 		f.wantEvents(LocalInvitationFailure)
-		f.askForAllReports()
+		f.reconnect()
 		for range 4 {
 			time.Sleep(minRetryInterval)
 			synctest.Wait()
@@ -470,15 +464,20 @@ func TestSendBeforeTheConnectionIsNoRepetition(t *testing.T) {
 	})
 }
 
-// TestTellIsPaced: the client spreads its reports over time, because a node limits the rate of frames.
-func TestTellIsPaced(t *testing.T) {
-	withClient(t, Options{}, func(f *fixture) {
+// TestReportsArePaced: the client spreads the reports that do not fit in its login over time, because a node limits the
+// rate of frames.
+func TestReportsArePaced(t *testing.T) {
+	withClient(t, Options{MaxEnded: 2_000}, func(f *fixture) {
 		const kept = 300
-		for range kept {
+		for range invitation.MaxLoginWords + kept {
 			f.noticeLocal(f.sendInvitation(), invitation.Notice{Local: invitation.LocalRefusedByRemote, Verdict: true})
 		}
 		f.link().takeSent()
-		f.askForAllReports()
+		f.link().receiver.Lost(io.EOF)
+		for f.node.dials() < 2 {
+			time.Sleep(time.Millisecond)
+			synctest.Wait()
+		}
 		if n := len(f.link().takeReports()); n != reportBurst {
 			f.Fatalf("%d reports at once", n)
 		}
@@ -531,14 +530,14 @@ func TestLoginIsBounded(t *testing.T) {
 	})
 }
 
-// TestLogoutIsSaidAgain: the client repeats its logout if the node has lost the session's state.
+// TestLogoutIsSaidAgain: the client repeats its logout on the next connection.
 func TestLogoutIsSaidAgain(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		result := make(chan error, 1)
 		go func() { result <- f.client.Logout(f.Context()) }()
 		synctest.Wait()
 		f.link().takeSent()
-		f.askForAllReports()
+		f.reconnect()
 		if sent := f.link().takeSent(); len(sent) != 1 || !sent[0].Logout {
 			f.Fatalf("sent %+v", sent)
 		}
@@ -547,8 +546,8 @@ func TestLogoutIsSaidAgain(t *testing.T) {
 	})
 }
 
-// TestLaterWelcomeWithoutTell: such a Welcome changes nothing.
-func TestLaterWelcomeWithoutTell(t *testing.T) {
+// TestLaterWelcome: a second Welcome on a connection changes nothing.
+func TestLaterWelcome(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		f.sendInvitation()
 		f.link().takeSent()

@@ -77,9 +77,6 @@ func newSocket(carrier *WebSocket, conn net.Conn, early *bufio.Reader, receiver 
 
 // Say implements [Link].
 func (l *socket) Say(up invitation.Up) error {
-	if up.Busy != nil && !l.nodeInfo().Busy {
-		return nil
-	}
 	return l.sendFrame(wire.ClientFrame{Up: up})
 }
 

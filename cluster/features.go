@@ -43,6 +43,8 @@ const (
 	FeatureZones
 	// FeatureRefusesOld says that the member refuses nodes that are older than the release before its own.
 	FeatureRefusesOld
+	// FeatureRefusesUnreleased says that the member refuses nodes that are older than the first release.
+	FeatureRefusesUnreleased
 
 	endOfFeatures
 )

@@ -32,7 +32,11 @@ import (
 const serveVariable = "RINGFLEET_BENCHMARK_GATEWAY"
 
 // answering is a Backend that answers every call at once.
-type answering struct{ g *gateway.Gateway }
+type answering struct {
+	gateway.Plain
+
+	g *gateway.Gateway
+}
 
 func (a *answering) Attach(conn uint64, _ invitation.Login) error {
 	a.g.Deliver(conn, invitation.Down{Welcome: &invitation.Welcome{Stamp: 1}})

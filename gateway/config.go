@@ -17,26 +17,9 @@ import (
 // Authenticator decides which user a connection belongs to.
 type Authenticator = auth.Authenticator
 
-// Backend has the users' invitations. Its methods must not block. They are called from any goroutine, but never
-// concurrently for the same connection. They may call [Gateway.Deliver].
-//
-// A backend may also have a method Ready() error. While that returns an error, /readyz and upgrades that come through
-// a proxy are answered with 503, so that a load balancer chooses another node.
-//
-// A backend may have a method Delay(callee invitation.User) time.Duration, which returns how long a round trip for a
-// new call would wait in the queues of other nodes. callee may be "". Above twice Config.MaxDelay the send is rejected.
-//
-// A backend may have a method Nodes() int, which returns how many nodes share the back end that the hooks ask. It must
-// not block.
-//
-// A backend may have a method Silent(user invitation.User, device invitation.Device). It is called, maybe several
-// times, for a connection whose pong is 10 s overdue; see [Gateway.Silence].
-//
-// A backend may have a method SignOut(ctx context.Context, conn uint64, user invitation.User, device invitation.Device,
-// ended string) error, which may block. It logs a device out whose session is over. ended is that session if the back
-// end has ended it, and "" if Config.Refresh has signed the device out.
-//
-// A backend that knows calls has a method Talk, which is like Say but takes an *[invitation.Talk]. Say never gets one.
+// Backend has the users' invitations and calls. Its methods are called from any goroutine, and must not block unless
+// their comments allow it. Attach, Say, Talk and Detach are never called concurrently for the same connection. The
+// methods may call [Gateway.Deliver].
 type Backend interface {
 	// Attach is called for each authenticated login. The backend answers with a Welcome or an Ending, through Deliver. If
 	// the error is an invitation.End, the connection is closed with that code. For any other error the code is
@@ -46,8 +29,45 @@ type Backend interface {
 	// error that is an invitation.CallError is the answer to a request. For any other error the answer is
 	// invitation.Unavailable.
 	Say(conn uint64, user invitation.User, device invitation.Device, up invitation.Up) error
+	// Talk is like Say, for the frames of calls and messages. Say never gets such a frame.
+	Talk(conn uint64, user invitation.User, device invitation.Device, t *invitation.Talk) error
 	// Detach is called when the connection has ended or was lost, also if the backend has ended it.
 	Detach(conn uint64, user invitation.User, device invitation.Device)
+	// Silent is called, maybe several times, for a connection whose pong is 10 s overdue; see [Gateway.Silence].
+	Silent(user invitation.User, device invitation.Device)
+
+	// TrySend may reject a send before the hook is asked about it. It may block.
+	TrySend(caller invitation.User, device invitation.Device, send *invitation.Call) invitation.Answer
+	// PrepareAdd returns what the invitation of a send with Adds has to carry, or why there can be no such invitation. It
+	// may block until ctx is done.
+	PrepareAdd(
+		ctx context.Context, user invitation.User, device invitation.Device, send *invitation.Call,
+	) (*invitation.Addition, invitation.Cause)
+	// Add returns the state of the add's invitation, which is nil if a cancel has found none. prepared and why are the
+	// results of PrepareAdd, and apply only if the invitation is new. Add may block until ctx is done. Its error wraps an
+	// invitation.CallError, and may wrap a Refusal and have a method RetryAfter.
+	Add(
+		ctx context.Context, user invitation.User, device invitation.Device, add *invitation.Add,
+		prepared *invitation.Addition, why invitation.Cause,
+	) (*invitation.Notice, error)
+
+	// SessionEnded reports whether the back end has ended a session. It may block until ctx is done.
+	SessionEnded(ctx context.Context, user invitation.User, session string) (bool, error)
+	// SessionOf returns the session in which a device is logged in, or "" if that is unknown. It may block until ctx is
+	// done.
+	SessionOf(ctx context.Context, user invitation.User, device invitation.Device) string
+	// SignOut logs a device out whose session is over, and may block. ended is that session if the back end has ended it,
+	// and "" if Config.Refresh has signed the device out.
+	SignOut(ctx context.Context, conn uint64, user invitation.User, device invitation.Device, ended string) error
+
+	// Ready returns nil while the node serves. After an error, /readyz and upgrades that come through a proxy are
+	// answered with 503, so that a load balancer chooses another node.
+	Ready() error
+	// Delay returns how long a round trip for a new call would wait in the queues of other nodes. callee may be "". Above
+	// twice Config.MaxDelay the send is rejected.
+	Delay(callee invitation.User) time.Duration
+	// Nodes returns how many nodes share the back end that the hooks ask.
+	Nodes() int
 }
 
 // Config configures a gateway. Each zero field has a default, except Authenticator.

@@ -6,17 +6,9 @@ import (
 
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/wire"
-	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // This file keeps out a device whose session has ended, although its token is still valid.
-
-// sessionBackend has optional methods of a [Backend]. They may block until ctx is done.
-type sessionBackend interface {
-	SessionEnded(ctx context.Context, user invitation.User, session string) (bool, error)
-	// SessionOf returns the session in which a device is logged in, or "" if that is unknown.
-	SessionOf(ctx context.Context, user invitation.User, device invitation.Device) string
-}
 
 const (
 	// sessionWait is how long a login waits for SessionEnded. Without an answer the device logs in, because the loss of a
@@ -49,23 +41,18 @@ func (c *conn) attachInSession(l *wire.Login) *rejection {
 }
 
 func (c *conn) sessionEnded(session string) (bool, error) {
-	b, ok := c.g.backend.(sessionBackend)
-	if !ok || session == "" {
+	if session == "" {
 		return false, nil
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), sessionWait)
 	defer cancel()
-	return b.SessionEnded(ctx, c.user, session)
+	return c.g.backend.SessionEnded(ctx, c.user, session)
 }
 
 func (c *conn) isInAnotherSession(l *wire.Login) bool {
-	b, ok := c.g.backend.(sessionBackend)
-	if !ok {
-		return false
-	}
 	ctx, cancel := context.WithTimeout(context.Background(), sessionWait)
 	defer cancel()
-	current := b.SessionOf(ctx, c.user, l.Device)
+	current := c.g.backend.SessionOf(ctx, c.user, l.Device)
 	return current != "" && current != l.Session
 }
 

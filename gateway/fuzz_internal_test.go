@@ -16,7 +16,11 @@ import (
 )
 
 // recorder is a Backend that records the calls of the connection's reader.
-type recorder struct{ log []string }
+type recorder struct {
+	Plain
+
+	log []string
+}
 
 func (r *recorder) Attach(_ uint64, l invitation.Login) error {
 	r.log = append(r.log, fmt.Sprintf("attach %q %q %d", l.User, l.Device, len(l.Words)))

@@ -23,7 +23,6 @@ import (
 type Gateway struct {
 	config     Config
 	backend    Backend
-	talks      talkBackend // the same as backend; nil: it does not know calls
 	adds       addQueues
 	agentSends sync.Map // has each agentSend that waits for the hook
 	log        *slog.Logger
@@ -99,7 +98,6 @@ func New(config Config, backend Backend) (*Gateway, error) {
 			busy:       ratelimit.Keyed[invitation.User]{Limit: perSource(busyRate)},
 		},
 	}
-	g.talks, _ = backend.(talkBackend)
 	g.origins, g.anyOrigin = parseOrigins(config.Origins)
 	switch config.Authenticator.(type) {
 	case auth.Development, *auth.Development:

@@ -8,14 +8,6 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// groupBackend is the optional method of a [Backend] that knows group calls. It returns what the invitation of a send
-// with Adds has to carry, or why there can be none. It may block until ctx is done.
-type groupBackend interface {
-	PrepareAdd(
-		ctx context.Context, user invitation.User, device invitation.Device, send *invitation.Call,
-	) (*invitation.Addition, invitation.Cause)
-}
-
 // An add that follows the answer at once has to wait until the node has heard from the other members. The gateway tries
 // it addTries times at the interval addAgain, and then leaves the repetitions to the device.
 const (
@@ -47,14 +39,10 @@ func (g *Gateway) prepareAdd(user invitation.User, device invitation.Device, up 
 func (g *Gateway) addition(
 	ctx context.Context, user invitation.User, device invitation.Device, send *invitation.Call,
 ) (*invitation.Addition, invitation.Cause) {
-	b, ok := g.backend.(groupBackend)
-	if !ok {
-		return nil, invitation.GroupsUnsupported
-	}
-	a, why := b.PrepareAdd(ctx, user, device, send)
+	a, why := g.backend.PrepareAdd(ctx, user, device, send)
 	for tries := 1; why == invitation.NodeRecovering && tries < addTries; tries++ {
 		time.Sleep(addAgain)
-		a, why = b.PrepareAdd(ctx, user, device, send)
+		a, why = g.backend.PrepareAdd(ctx, user, device, send)
 	}
 	return a, why
 }

@@ -7,12 +7,6 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// ICEConfiguration returns the STUN and TURN servers for a call. The errors are as for [Local.Missed].
-func (l *Local) ICEConfiguration(ctx context.Context) (invitation.ICEConfiguration, error) {
-	answer, err := requestLocal[wire.ICE](ctx, l, wire.ICEQuery{})
-	return invitation.ICEConfiguration(answer), err
-}
-
 func (g *Gateway) hasICE() bool { return g.config.ICE != nil || g.config.FetchICE != nil }
 
 func (g *Gateway) ice(ctx context.Context, user invitation.User) wire.Reply {

@@ -11,12 +11,6 @@ import (
 // handOverTime is how long the calls of a restarted app may take to arrive from its earlier node.
 const handOverTime = 500 * time.Millisecond
 
-// OngoingCalls returns the user's calls that a new leg can take over. The errors are as for [Local.Missed].
-func (l *Local) OngoingCalls(ctx context.Context) ([]invitation.OngoingCall, error) {
-	answer, err := requestLocal[wire.OngoingCalls](ctx, l, wire.CallsQuery{})
-	return answer.Calls, err
-}
-
 func (g *Gateway) ongoingCalls(ctx context.Context, user invitation.User) wire.Reply {
 	calls, err := g.config.OngoingCalls(ctx, user)
 	if err != nil {

@@ -20,11 +20,6 @@ func (g *Gateway) waits(call *invitation.Call) bool {
 	return call.Request == invitation.Send && (g.Restricted() || call.Adds != nil)
 }
 
-// sendTrier is a [Backend] that can reject a send before the hook is asked about it. TrySend may block.
-type sendTrier interface {
-	TrySend(caller invitation.User, device invitation.Device, send *invitation.Call) invitation.Answer
-}
-
 // maySend returns the answer to a Send; its Error is OK if the Send may go on. It adds the call's time limit and its
 // members to up.
 func (g *Gateway) maySend(
@@ -34,10 +29,8 @@ func (g *Gateway) maySend(
 	if a := g.prepareAdd(caller, device, up); a.Error != invitation.OK || !g.Restricted() {
 		return a
 	}
-	if b, ok := g.backend.(sendTrier); ok {
-		if a := b.TrySend(caller, device, up.Call); a.Error != invitation.OK {
-			return a
-		}
+	if a := g.backend.TrySend(caller, device, up.Call); a.Error != invitation.OK {
+		return a
 	}
 	q := questionAbout(caller, device, up.Call)
 	q.Session, q.Purpose = session, purposeOf(up.Call, opens)

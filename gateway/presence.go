@@ -20,28 +20,6 @@ const (
 	hooksTimeout = 5 * time.Second // for all answers of one query; SDKs wait 10 s for the reply
 )
 
-// Presence returns which users are online. Users that the connection's user may not invite are missing. It takes about
-// a second at most, and up to 5 s more if Config.MayInvite is slow. A user without an answer in that time is
-// [invitation.PresenceUnknown].
-//
-// The error is an invitation.CallError: InvalidArgument for no users, more than [invitation.MaxPresenceUsers], or a
-// malformed id; LimitExceeded over Config.LocalRate; Unavailable if the node is overloaded. Once the connection has
-// ended it is the error of [Local.Say].
-func (l *Local) Presence(
-	ctx context.Context, users []invitation.User,
-) (map[invitation.User]invitation.Presence, error) {
-	answer, err := requestLocal[wire.Presence](ctx, l, wire.PresenceQuery{Users: users})
-	return answer.Users, err
-}
-
-// PresenceDetails is like [Local.Presence], and also returns the activity of the users if Config.Activity is set.
-func (l *Local) PresenceDetails(
-	ctx context.Context, users []invitation.User,
-) (map[invitation.User]invitation.PresenceDetails, error) {
-	answer, err := requestLocal[wire.Presence](ctx, l, wire.PresenceQuery{Users: users, WithActivity: true})
-	return answer.Details(), err
-}
-
 // presence returns the presence of those users that user may invite. It takes at most hooksTimeout plus
 // queryTimeout, if the hooks honor their context.
 func (g *Gateway) presence(ctx context.Context, user invitation.User, q wire.PresenceQuery) wire.Presence {
@@ -132,12 +110,8 @@ func (g *Gateway) newVisibility() *visibility.Checker {
 		}
 		return v, err
 	}
-	nodes := func() int { return 1 }
-	if b, ok := g.backend.(interface{ Nodes() int }); ok {
-		nodes = b.Nodes
-	}
 	return visibility.New(visibility.Config{
-		Ask: ask, PerQuestion: perQuestion, Patience: min(g.config.HookTimeout, hookPatience), Nodes: nodes,
+		Ask: ask, PerQuestion: perQuestion, Patience: min(g.config.HookTimeout, hookPatience), Nodes: g.backend.Nodes,
 	})
 }
 

@@ -42,24 +42,6 @@ func (p *Push) apps() []wire.PushApp {
 	return apps
 }
 
-// RegisterPush registers the device for push notifications. It ignores the user and the device in r, and takes 3 s at
-// most.
-//
-// The errors are as for [Local.Missed], and InvalidArgument with an [*invitation.Refusal] for an unknown app or an
-// unusable token. After Unavailable the request may or may not have taken effect.
-func (l *Local) RegisterPush(ctx context.Context, r push.Registration) error {
-	_, err := requestLocal[wire.PushAnswer](ctx, l, wire.PushRequest{
-		App: r.App, Token: r.Token, FID: r.FID, Sandbox: r.Sandbox, P256DH: r.P256DH, Auth: r.Auth,
-	})
-	return err
-}
-
-// UnregisterPush removes registrations as [Push.Unregister] does. The errors are as for [Local.RegisterPush].
-func (l *Local) UnregisterPush(ctx context.Context, app, token string) error {
-	_, err := requestLocal[wire.PushAnswer](ctx, l, wire.PushRequest{Unregister: true, App: app, Token: token})
-	return err
-}
-
 func (g *Gateway) push(
 	ctx context.Context, user invitation.User, device invitation.Device, q wire.PushRequest,
 ) wire.Reply {

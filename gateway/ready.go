@@ -16,8 +16,7 @@ const readyPath = "/readyz"
 
 // ready reports whether the gateway and its backend take new connections.
 func (g *Gateway) ready() bool {
-	b, ok := g.backend.(interface{ Ready() error })
-	return !g.draining.Load() && (!ok || b.Ready() == nil)
+	return !g.draining.Load() && g.backend.Ready() == nil
 }
 
 // serveReady answers a health check. It gives no reason, because anybody may ask.

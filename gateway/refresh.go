@@ -21,11 +21,6 @@ const (
 	minRefreshPause = 250 * time.Millisecond
 )
 
-// signOutBackend is the optional method SignOut of a [Backend].
-type signOutBackend interface {
-	SignOut(ctx context.Context, conn uint64, user invitation.User, device invitation.Device, ended string) error
-}
-
 // refreshed reports whether Config.Refresh renews the connection's identity.
 func (c *conn) refreshed() bool { return c.byHost && c.g.config.Refresh != nil }
 
@@ -126,14 +121,14 @@ func (c *conn) askRefresh() (renewed auth.Identity, err error) {
 }
 
 // signOut logs the device out, unless it has another connection by now. The backend ends the connection when the device
-// has reported its calls. Without the backend's help the connection ends at once. ended is the session that the back
+// has reported its calls. If the backend fails, the connection ends at once. ended is the session that the back
 // end has ended, or "" if Refresh has signed the device out.
 func (c *conn) signOut(ended string) {
 	g := c.g
-	if b, ok := g.backend.(signOutBackend); ok && !c.ending() {
+	if !c.ending() {
 		ctx, cancel := context.WithTimeout(context.Background(), changeTimeout)
 		defer cancel()
-		err := b.SignOut(ctx, c.id, c.user, c.device, ended)
+		err := g.backend.SignOut(ctx, c.id, c.user, c.device, ended)
 		if err == nil {
 			return
 		}

@@ -205,15 +205,20 @@ func (c *conn) startTask(t task, over time.Duration, send func(wire.Reply)) {
 	}
 }
 
-// requestLocal answers a request of an in-process connection. A is the type of the reply's body.
-func requestLocal[A wire.ReplyBody](ctx context.Context, l *Local, body wire.RequestBody) (answer A, err error) {
+// Request answers a request of an in-process connection, and takes at most the timeout of its row in the table.
+//
+// The error is an invitation.CallError, and may wrap an [*invitation.Refusal]. It is LimitExceeded above
+// Config.LocalRate. It is Unavailable if the node is overloaded or another node was just lost. The caller should then
+// retry after a second, and a change may or may not have taken effect. The error is [errors.ErrUnsupported] if Config
+// lacks the request's hook. Once the connection has ended, it is the error of [Local.Say].
+func (l *Local) Request(ctx context.Context, body wire.RequestBody) (wire.ReplyBody, error) {
 	if err := l.err(); err != nil {
-		return answer, err
+		return nil, err
 	}
 	t := l.g.task(l.user, l.device, body)
-	// The errors of Local.Presence do not include ErrUnsupported.
+	// A presence query without its hook is answered with Unavailable.
 	if !t.enabled && !t.isPresence {
-		return answer, fmt.Errorf("gateway: %s: %w", t.name, errors.ErrUnsupported)
+		return nil, fmt.Errorf("gateway: %s: %w", t.name, errors.ErrUnsupported)
 	}
 	over := time.Duration(0)
 	if rate := l.g.config.LocalRate; rate > 0 {
@@ -226,10 +231,9 @@ func requestLocal[A wire.ReplyBody](ctx context.Context, l *Local, body wire.Req
 		reply = l.g.runTask(ctx, t)
 	}
 	if refusal := reply.Refusal(); refusal != nil {
-		return answer, refusedError{reply.Error, refusal}
+		return nil, refusedError{reply.Error, refusal}
 	}
-	answer, _ = reply.Body.(A) // a reply with an error has no body
-	return answer, reply.Error.Err()
+	return reply.Body, reply.Error.Err()
 }
 
 // refusedError is an error code with its cause. Its text leaves out the code's general text, which describes another

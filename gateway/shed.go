@@ -115,16 +115,10 @@ func (g *Gateway) Busy(call *invitation.Call) bool {
 	return g.shed.rejects(g.now())
 }
 
-// delayBackend is the optional method Delay of a [Backend].
-type delayBackend interface {
-	Delay(callee invitation.User) time.Duration
-}
-
 // backendLate reports whether the backend is too far behind for a new call. A round trip passes the queues of two
 // nodes.
 func (g *Gateway) backendLate(callee invitation.User) bool {
-	b, ok := g.backend.(delayBackend)
-	return ok && g.shed.limit > 0 && b.Delay(callee) > 2*g.shed.limit
+	return g.shed.limit > 0 && g.backend.Delay(callee) > 2*g.shed.limit
 }
 
 // Overloaded reports whether new sends are rejected now. A backend uses it to hold back repeated sends of invitations

@@ -86,7 +86,11 @@ func (s slowScheduler) runNext()                   { (<-s.waiting)() }
 func (s slowScheduler) isWaiting() bool            { return len(s.waiting) > 0 }
 
 // refuser is a Backend that counts messages and answers none.
-type refuser struct{ said int }
+type refuser struct {
+	Plain
+
+	said int
+}
 
 func (*refuser) Attach(uint64, invitation.Login) error { return nil }
 func (r *refuser) Say(uint64, invitation.User, invitation.Device, invitation.Up) error {

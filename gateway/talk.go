@@ -9,11 +9,6 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// talkBackend is the optional method of a [Backend] that knows calls.
-type talkBackend interface {
-	Talk(conn uint64, user invitation.User, device invitation.Device, t *invitation.Talk) error
-}
-
 // talker is a connection whose device sends a Talk.
 type talker interface {
 	forwardTalk(t *invitation.Talk)
@@ -27,12 +22,8 @@ const (
 	maxCallChecks = 1024
 )
 
-// maxMessage returns the largest [invitation.MessageSize] whose frame fits in MaxFrame in each encoding; 0 if the
-// backend carries no messages.
+// maxMessage returns the largest [invitation.MessageSize] whose frame fits in MaxFrame in each encoding.
 func (g *Gateway) maxMessage() int {
-	if g.talks == nil {
-		return 0
-	}
 	return min(invitation.MaxMessage, (g.config.MaxFrame-messageOverhead)/2)
 }
 
@@ -146,10 +137,6 @@ func messageError(t *invitation.Talk, why invitation.Answer) invitation.Down {
 // talk handles a Talk from a WebSocket. over is the time by which the frame exceeds the rate limit. A long text counts
 // as several frames, which bounds the bytes that a connection can make nodes carry.
 func (c *conn) talk(t *invitation.Talk, over time.Duration) {
-	if c.g.talks == nil {
-		c.badFrame("a leg or a message, but the Welcome had no call_grace_ms")
-		return
-	}
 	text, isText := textOf(t)
 	if over > 0 && t.Leg == nil {
 		if isText {
@@ -172,7 +159,7 @@ func (c *conn) talk(t *invitation.Talk, over time.Duration) {
 func (c *conn) forwardTalk(t *invitation.Talk) {
 	c.backend.Lock()
 	defer c.backend.Unlock()
-	if !c.backend.detached && c.g.talks.Talk(c.id, c.user, c.device, t) != nil {
+	if !c.backend.detached && c.g.backend.Talk(c.id, c.user, c.device, t) != nil {
 		c.g.stats.unavailable.Add(1) // the device repeats its message
 	}
 }
@@ -182,13 +169,11 @@ func (c *conn) rejectMessage(t *invitation.Talk, why invitation.Answer) {
 }
 
 func (l *Local) talk(t *invitation.Talk) {
-	if l.g.talks != nil {
-		l.g.talk(l, l.user, t, &l.hooks, maxLocalHooks)
-	}
+	l.g.talk(l, l.user, t, &l.hooks, maxLocalHooks)
 }
 
 func (l *Local) forwardTalk(t *invitation.Talk) {
-	if l.g.talks.Talk(l.id, l.user, l.device, t) != nil {
+	if l.g.backend.Talk(l.id, l.user, l.device, t) != nil {
 		l.g.stats.unavailable.Add(1) // the device repeats its message
 	}
 }

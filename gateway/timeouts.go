@@ -75,8 +75,8 @@ func (c *conn) checkTimeouts(now invitation.Time) invitation.Time {
 		c.finish(invitation.Ending{End: end}, "")
 		return now.Add(config.CloseTimeout)
 	}
-	if b, ok := c.g.backend.(silenceBackend); ok && silent {
-		b.Silent(c.user, c.device)
+	if silent {
+		c.g.backend.Silent(c.user, c.device)
 	}
 	return next
 }
@@ -128,11 +128,6 @@ const pongTime = 2 * time.Second
 
 // reportSilenceAfter is how long that answer may take before the backend is told.
 const reportSilenceAfter = 10 * time.Second
-
-// silenceBackend is the optional method Silent of a [Backend].
-type silenceBackend interface {
-	Silent(user invitation.User, device invitation.Device)
-}
 
 // Silence returns for how long nothing has come from a WebSocket that has missed a ping. It is 0 for any other
 // connection. [Backend.Detach] can still ask for the connection that has ended.

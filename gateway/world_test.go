@@ -22,6 +22,8 @@ import (
 
 // backend is a Backend that records its calls and welcomes every device. With echo it answers every call with OK.
 type backend struct {
+	gateway.Plain
+
 	g        *gateway.Gateway
 	echo     bool
 	onDetach func(conn uint64) // may be nil

@@ -2,6 +2,7 @@ package homes
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"github.com/ringfleet/ringfleet/actors/engine"
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/call"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
@@ -294,6 +296,11 @@ func (n *node) Dial(_ context.Context, login invitation.Login, receiver client.R
 
 // Say implements client.Link.
 func (c *conn) Say(up invitation.Up) error { return c.node.host.FromDevice(c.device, c.number, up) }
+
+// Request implements client.Link.
+func (*conn) Request(context.Context, wire.RequestBody) (wire.ReplyBody, error) {
+	return nil, errors.ErrUnsupported
+}
 
 // Close implements client.Link.
 func (c *conn) Close() error {

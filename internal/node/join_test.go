@@ -12,6 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/cluster/membership"
+	"github.com/ringfleet/ringfleet/internal/node/tuning"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 )
 
@@ -21,8 +22,8 @@ func onSockets(t *testing.T, name string, change func(*ringfleet.ClusterConfig))
 	c := &ringfleet.ClusterConfig{
 		PeerAddress: "127.0.0.1:0", JoinTimeout: 500 * time.Millisecond,
 		GossipAddress: "127.0.0.1:0", GossipKeys: [][]byte{bytes.Repeat([]byte{1}, 32)},
-		Gossip: ringfleet.GossipConfig{Timing: membership.Timing{Rejoin: 500 * time.Millisecond}},
 	}
+	tuning.Cluster(c).Timing = membership.Timing{Rejoin: 500 * time.Millisecond}
 	if change != nil {
 		change(c)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/sys/osproc"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -160,6 +161,10 @@ func (s *severable) heapWithout(clients []*client.Client) float64 {
 }
 
 func (l *severableLink) Say(up invitation.Up) error { return l.link.Say(up) }
+
+func (l *severableLink) Request(ctx context.Context, body wire.RequestBody) (wire.ReplyBody, error) {
+	return l.link.Request(ctx, body)
+}
 
 func (l *severableLink) Close() error {
 	l.mu.Lock()

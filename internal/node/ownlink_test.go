@@ -7,13 +7,14 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/internal/node/tuning"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
 
-// ownLink is a link of an embedder: the node does not know its type.
-type ownLink struct{ ringfleet.Link }
+// ownLink is a link whose type the node does not know.
+type ownLink struct{ tuning.Link }
 
 // startOnOwnLinks starts three fixed members.
 func startOnOwnLinks(t *testing.T, config ringfleet.Config) []*ringfleet.Node {
@@ -21,7 +22,10 @@ func startOnOwnLinks(t *testing.T, config ringfleet.Config) []*ringfleet.Node {
 	c := testnode.NewCluster(t, peers.NetworkOptions{})
 	t.Cleanup(c.StopAll)
 	c.Config, c.Members = config, []string{"a", "b", "c"}
-	c.Adjust = func(config *ringfleet.Config) { config.Cluster.Link = ownLink{config.Cluster.Link} }
+	c.Adjust = func(config *ringfleet.Config) {
+		tuned := tuning.Cluster(config.Cluster)
+		tuned.Link = ownLink{tuned.Link}
+	}
 	for _, name := range c.Members {
 		c.Launch(name)
 	}

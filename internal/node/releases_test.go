@@ -14,13 +14,14 @@ import (
 	"github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/cluster/membership"
 	"github.com/ringfleet/ringfleet/internal/node/peers"
+	"github.com/ringfleet/ringfleet/internal/node/tuning"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 )
 
 // The features that nodes of other releases announce. `make compat` runs their real programs.
 const (
-	previousRelease = cluster.FeatureRefusesOld - 1
-	olderRelease    = cluster.FeatureMarks - 1
+	previousRelease = cluster.FeatureRefusesUnreleased - 1
+	olderRelease    = cluster.FeatureRefusesOld - 1
 )
 
 // releases is a network with today's nodes, and with the gossip of nodes of other releases.
@@ -59,7 +60,7 @@ func (r *releases) startOther(name string, features cluster.Features, l cluster.
 	if err != nil {
 		r.Fatal(err)
 	}
-	r.Cleanup(joins.Link.Close)
+	r.Cleanup(tuning.Cluster(joins).Link.Close)
 	r.Cleanup(other.Stop)
 	time.Sleep(10 * time.Second)
 	return other

@@ -13,6 +13,7 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/cluster"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/internal/node/tuning"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
@@ -45,7 +46,8 @@ func answeringFleet(t *testing.T, names ...string) (f *fleet, links *answers) {
 	f.Config.SingleDevice = true
 	f.Adjust = func(c *ringfleet.Config) {
 		if slices.Contains(names, c.Name) {
-			c.Cluster.Link = answering{c.Cluster.Link.(*peers.Memory), links}
+			tuned := tuning.Cluster(c.Cluster)
+			tuned.Link = answering{tuned.Link.(*peers.Memory), links}
 		}
 	}
 	for _, name := range []string{"a", "b", "c"} {

@@ -13,6 +13,7 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/cluster"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/internal/node/tuning"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -72,7 +73,8 @@ func boardFleet(t *testing.T, patienceOfC time.Duration) (*fleet, *pongBoard) {
 	f := newFleet(t, peers.NetworkOptions{})
 	board := &pongBoard{patienceOfC: patienceOfC, views: map[string]cluster.View{}}
 	f.Adjust = func(c *ringfleet.Config) {
-		c.Cluster.Link = boardLink{c.Cluster.Link.(*peers.Memory), board, c.Name}
+		tuned := tuning.Cluster(c.Cluster)
+		tuned.Link = boardLink{tuned.Link.(*peers.Memory), board, c.Name}
 	}
 	for _, name := range []string{"a", "b", "c"} {
 		f.Start(name)

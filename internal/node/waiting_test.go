@@ -9,6 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -52,7 +53,7 @@ func TestAWaitingTicketAndAnAddReviveNoCall(t *testing.T) {
 			ID: kept.ID, LegID: kept.LegID, Side: invitation.Caller, Peer: o.desk.User(), Answered: true,
 			Joinable: true, KeepsTicket: true, Ticket: kept.Ticket, Group: &invitation.LegGroup{ID: kept.Roster.ID},
 		}}})
-		_, err := raw.link.(client.AddLink).Add(ctx, &invitation.Add{To: kept.ID, User: "doctor", Key: "again"})
+		_, err := raw.link.Request(ctx, wire.Add{Add: invitation.Add{To: kept.ID, User: "doctor", Key: "again"}})
 		o.same("the cause", causeOf(err), invitation.NoSuchCall)
 		o.wait(time.Minute)
 		o.same("further rings", len(o.doctor.rings)+len(o.desk.rings), 0)

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -90,6 +91,11 @@ func (l gatedLink) Say(up invitation.Up) error {
 		}
 	}
 	return l.link.Say(up) //nolint:wrapcheck // the wrapped link's error
+}
+
+// Request implements client.Link.
+func (l gatedLink) Request(ctx context.Context, body wire.RequestBody) (wire.ReplyBody, error) {
+	return l.link.Request(ctx, body) //nolint:wrapcheck // the wrapped link's error
 }
 
 // Close implements client.Link.

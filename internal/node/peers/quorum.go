@@ -14,7 +14,7 @@ var ErrCutOff = errors.New("ringfleet: the node sees less than half of the membe
 
 // ErrNotClustered is returned by [Peers.AcceptMembers] for a node that is in no cluster, or in one whose members never
 // change.
-var ErrNotClustered = errors.New("ringfleet: the node is in no cluster, or in one with fixed members")
+var ErrNotClustered = errors.New("ringfleet: the node is in no cluster")
 
 // quorum is the set of members of which a node must see at least half. It contains all members that the node has seen
 // serving, except the members that left cleanly.

@@ -15,9 +15,9 @@ import (
 
 const (
 	// PreviousRelease is the oldest release whose nodes may be members.
-	PreviousRelease = "d28f956b"
+	PreviousRelease = "6d1b74f0"
 	// lastRequired is the last feature of that release.
-	lastRequired = cluster.FeatureZones
+	lastRequired = cluster.FeatureRefusesOld
 	// optionalFeatures depend on a member's settings.
 	optionalFeatures = cluster.FeatureLocations | cluster.FeatureDrafts
 	// requiredFeatures are the features that each member has.
@@ -46,7 +46,7 @@ func tooOld(m cluster.Member) error {
 // the previous release accept it.
 func (p *Peers) hasUpgraded(view cluster.View) bool {
 	return slices.ContainsFunc(view.Members, func(m cluster.Member) bool {
-		return p.isOther(m) && m.Features.Has(cluster.FeatureRefusesOld)
+		return p.isOther(m) && m.Features.Has(cluster.FeatureRefusesUnreleased)
 	})
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -81,6 +82,11 @@ func (l *roughLink) Lost(error) {}
 
 // Say implements client.Link.
 func (l *roughLink) Say(up invitation.Up) error { l.ups <- up; return nil }
+
+// Request implements client.Link.
+func (l *roughLink) Request(ctx context.Context, body wire.RequestBody) (wire.ReplyBody, error) {
+	return l.inner.Request(ctx, body)
+}
 
 // Close implements client.Link.
 func (l *roughLink) Close() error {

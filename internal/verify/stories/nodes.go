@@ -9,6 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/cluster/membership"
+	"github.com/ringfleet/ringfleet/internal/node/tuning"
 	"github.com/ringfleet/ringfleet/internal/verify/stories/judge"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -109,13 +110,14 @@ func (p *process) configure(config *ringfleet.Config) {
 	w.connectPushes(config, p)
 	switch {
 	case w.story.Nodes == 1:
-		config.Cluster.Link.Close()
+		tuning.Cluster(config.Cluster).Link.Close()
 		config.Cluster = nil
 	case w.story.hasNodeFault():
-		config.Cluster.Link = testnode.WithPongs(config.Cluster.Link, n.patience)
+		tuned := tuning.Cluster(config.Cluster)
+		tuned.Link = testnode.WithPongs(tuned.Link, n.patience)
 	default:
 		// Pings and a fast gossip would have nothing to find out, and would be most of the cost of idle time.
-		config.Cluster.Gossip.Timing = idleGossip
+		tuning.Cluster(config.Cluster).Timing = idleGossip
 	}
 }
 

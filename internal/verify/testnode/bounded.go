@@ -10,6 +10,7 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/internal/node/tuning"
 )
 
 const (
@@ -70,13 +71,13 @@ func NewBounded(t testing.TB, fault func(from, to string, envelope []byte) link.
 
 func (b *Bounded) bound(config *ringfleet.Config) {
 	l := &boundedLink{
-		Link: config.Cluster.Link, cluster: b,
+		Link: tuning.Cluster(config.Cluster).Link, cluster: b,
 		queue: make(chan queuedMessage, boundedQueue), closed: make(chan struct{}),
 	}
 	b.change(func() { b.links[config.Name] = l })
-	config.Cluster.Link = l
+	tuning.Cluster(config.Cluster).Link = l
 	if b.Pongs {
-		config.Cluster.Link = WithPongs(l, func() time.Duration { return 0 })
+		tuning.Cluster(config.Cluster).Link = WithPongs(l, func() time.Duration { return 0 })
 	}
 }
 
@@ -183,7 +184,7 @@ func (b *Bounded) travelTime(from, to string) time.Duration {
 
 // boundedLink puts a queue between a link and its node.
 type boundedLink struct {
-	ringfleet.Link
+	tuning.Link
 
 	cluster *Bounded
 	queue   chan queuedMessage
@@ -209,7 +210,7 @@ type heldMessage struct {
 	envelope []byte
 }
 
-// Start implements [ringfleet.Link].
+// Start implements [tuning.Link].
 func (l *boundedLink) Start(receive link.Receive) error {
 	l.working.Go(func() { l.work(receive) })
 	return l.Link.Start(func(from string, envelope []byte, age time.Duration) {
@@ -297,7 +298,7 @@ func (l *boundedLink) releaseSends() {
 	l.holds, l.held = false, nil
 }
 
-// Close implements [ringfleet.Link]. The messages that still wait are lost.
+// Close implements [tuning.Link]. The messages that still wait are lost.
 func (l *boundedLink) Close() {
 	l.closing.Do(func() { close(l.closed) })
 	l.sending.Lock()

@@ -14,6 +14,7 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/cluster/membership"
+	"github.com/ringfleet/ringfleet/internal/node/tuning"
 )
 
 const (
@@ -30,7 +31,7 @@ type Cluster struct {
 	Config ringfleet.Config
 	// KeepDefaults leaves out the changes to the defaults that [Start] lists.
 	KeepDefaults bool
-	// Adjust, if set, changes the settings of each start. For example, it may wrap Cluster.Link.
+	// Adjust, if set, changes the settings of each start. For example, it may wrap the link; see tuning.Cluster.
 	Adjust func(*ringfleet.Config)
 	// Handler, if set, returns what a node's process serves in place of the node's own handler.
 	Handler func(*ringfleet.Node) http.Handler
@@ -81,14 +82,15 @@ func (c *Cluster) Join(name string) *ringfleet.ClusterConfig {
 	defer c.mu.Unlock()
 	address := fmt.Sprintf("10.0.%d.%d:7946", len(c.seeds)/250, len(c.seeds)%250+1)
 	c.addresses[name] = address
-	if c.Members != nil {
-		return &ringfleet.ClusterConfig{Link: memory, Members: c.Members}
+	config := new(ringfleet.ClusterConfig)
+	tuned := tuning.Cluster(config)
+	tuned.Link, tuned.Members = memory, c.Members
+	if c.Members == nil {
+		tuned.Network = c.Gossip
+		config.GossipAddress, config.Join = address, slices.Clone(c.seeds)
+		c.seeds = append(c.seeds, address)
 	}
-	seeds := slices.Clone(c.seeds)
-	c.seeds = append(c.seeds, address)
-	return &ringfleet.ClusterConfig{
-		Link: memory, Gossip: ringfleet.GossipConfig{Network: c.Gossip}, GossipAddress: address, Join: seeds,
-	}
+	return config
 }
 
 // Launch starts a node, for the first time or again, and does not wait until it is ready. The functions change the

@@ -7,9 +7,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/internal/node/tuning"
 )
 
 // These are the defaults of [link.Stream].
@@ -34,7 +34,7 @@ var serial atomic.Uint64
 // pongLink adds a model of the pings and pongs of [link.Stream] to a link in memory. They travel like envelopes, so
 // they are delayed and cut in the same way. A node uses them to tell a slow member from a dead member.
 type pongLink struct {
-	ringfleet.Link
+	tuning.Link
 
 	process  uint64
 	patience func() time.Duration
@@ -55,11 +55,11 @@ type linkPeer struct {
 }
 
 // WithPongs adds pings and pongs to a link in memory. patience returns how much longer other nodes should wait for it.
-func WithPongs(inner ringfleet.Link, patience func() time.Duration) ringfleet.Link {
+func WithPongs(inner tuning.Link, patience func() time.Duration) tuning.Link {
 	return &pongLink{Link: inner, process: serial.Add(1), patience: patience}
 }
 
-// Start implements [ringfleet.Link].
+// Start implements [tuning.Link].
 func (l *pongLink) Start(receive link.Receive) error {
 	time.AfterFunc(PingInterval, l.tick)
 	return l.Link.Start(func(from string, envelope []byte, age time.Duration) {
@@ -71,7 +71,7 @@ func (l *pongLink) Start(receive link.Receive) error {
 	})
 }
 
-// Close implements [ringfleet.Link].
+// Close implements [tuning.Link].
 func (l *pongLink) Close() {
 	l.mu.Lock()
 	l.closed = true

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -151,7 +152,7 @@ func (p *Process) exit(timeout time.Duration) error {
 	return p.Shutdown(ctx)
 }
 
-// Line is a device's connection to a node in the same process. A test can break it, but it cannot make queries.
+// Line is a device's connection to a node in the same process. A test can break it.
 type Line struct {
 	receiver client.Receiver
 	link     atomic.Pointer[client.Link] // nil until Dial has succeeded
@@ -200,6 +201,14 @@ func (l *Line) Say(up invitation.Up) error {
 		return errBroken
 	}
 	return (*l.link.Load()).Say(up)
+}
+
+// Request implements [client.Link].
+func (l *Line) Request(ctx context.Context, body wire.RequestBody) (wire.ReplyBody, error) {
+	if l.silent.Load() {
+		return nil, errBroken
+	}
+	return (*l.link.Load()).Request(ctx, body)
 }
 
 // Close implements [client.Link].

@@ -16,6 +16,7 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/node/tuning"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -58,7 +59,8 @@ func (f *fleet) adjust(config *ringfleet.Config) {
 	if !*withoutZones {
 		c.Zone = fmt.Sprint("zone-", slices.Index(f.names, config.Name)%3)
 	}
-	c.Link = testnode.WithPongs(c.Link, func() time.Duration { return 0 })
+	tuned := tuning.Cluster(c)
+	tuned.Link = testnode.WithPongs(tuned.Link, func() time.Duration { return 0 })
 	c.Join = nil
 	for _, other := range f.Nodes() { // like a headless Service
 		c.Join = append(c.Join, f.Address(other.Name()))

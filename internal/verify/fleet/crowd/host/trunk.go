@@ -1,6 +1,7 @@
 package host
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -149,6 +150,11 @@ func (l *link) send(kind mux.Kind, frame wire.ClientFrame) (err error) {
 		return err
 	}
 	return l.trunk.conn.Send(kind, l.stream, *buffer)
+}
+
+// Request implements [client.Link]. A trunk carries no requests.
+func (*link) Request(context.Context, wire.RequestBody) (wire.ReplyBody, error) {
+	return nil, errors.ErrUnsupported
 }
 
 // Close implements [client.Link].

@@ -1,0 +1,61 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/wire"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// Plain has the methods of a [Backend] that is alone, is always ready, and knows neither calls nor sessions.
+type Plain struct{}
+
+func (Plain) Talk(uint64, invitation.User, invitation.Device, *invitation.Talk) error { return nil }
+func (Plain) Silent(invitation.User, invitation.Device)                               {}
+func (Plain) Ready() error                                                            { return nil }
+func (Plain) Delay(invitation.User) time.Duration                                     { return 0 }
+func (Plain) Nodes() int                                                              { return 1 }
+func (Plain) SessionEnded(context.Context, invitation.User, string) (bool, error)     { return false, nil }
+func (Plain) SessionOf(context.Context, invitation.User, invitation.Device) string    { return "" }
+
+func (Plain) SignOut(context.Context, uint64, invitation.User, invitation.Device, string) error {
+	return errors.ErrUnsupported
+}
+
+func (Plain) TrySend(invitation.User, invitation.Device, *invitation.Call) invitation.Answer {
+	return invitation.Answer{}
+}
+
+func (Plain) PrepareAdd(
+	context.Context, invitation.User, invitation.Device, *invitation.Call,
+) (*invitation.Addition, invitation.Cause) {
+	return nil, invitation.GroupsUnsupported
+}
+
+func (Plain) Add(
+	context.Context, invitation.User, invitation.Device, *invitation.Add, *invitation.Addition, invitation.Cause,
+) (*invitation.Notice, error) {
+	return nil, invitation.Unavailable
+}
+
+func (l *Local) Missed(ctx context.Context) ([]invitation.MissedCall, error) {
+	body, err := l.Request(ctx, wire.MissedQuery{})
+	answer, _ := body.(wire.Missed)
+	return answer.Calls, err
+}
+
+func (l *Local) OngoingCalls(ctx context.Context) ([]invitation.OngoingCall, error) {
+	body, err := l.Request(ctx, wire.CallsQuery{})
+	answer, _ := body.(wire.OngoingCalls)
+	return answer.Calls, err
+}
+
+func (l *Local) Presence(
+	ctx context.Context, users []invitation.User,
+) (map[invitation.User]invitation.Presence, error) {
+	body, err := l.Request(ctx, wire.PresenceQuery{Users: users})
+	answer, _ := body.(wire.Presence)
+	return answer.Users, err
+}
