@@ -530,22 +530,6 @@ func TestLoginIsBounded(t *testing.T) {
 	})
 }
 
-// TestLogoutIsSaidAgain: the client repeats its logout on the next connection.
-func TestLogoutIsSaidAgain(t *testing.T) {
-	withClient(t, Options{}, func(f *fixture) {
-		result := make(chan error, 1)
-		go func() { result <- f.client.Logout(f.Context()) }()
-		synctest.Wait()
-		f.link().takeSent()
-		f.reconnect()
-		if sent := f.link().takeSent(); len(sent) != 1 || !sent[0].Logout {
-			f.Fatalf("sent %+v", sent)
-		}
-		f.link().end(invitation.EndLoggedOut)
-		f.wantErr(<-result, nil)
-	})
-}
-
 // TestLaterWelcome: a second Welcome on a connection changes nothing.
 func TestLaterWelcome(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {

@@ -200,7 +200,7 @@ func TestMetrics(t *testing.T) {
 		w.wantMetrics(
 			"connections 1", "local_connections 1", "connections_pending 0", "connections_opened_total 3",
 			"frames_received_total 6", "frames_sent_total 5", "buffered_bytes 0",
-			`logins_total{result="OK"} 4`, `ends_total{end="BAD_FRAME"} 1`, `ends_total{end="LOST"} 1`,
+			`logins_total{result="OK"} 4`, `disconnects_total{end="BAD_FRAME"} 1`, `disconnects_total{end="LOST"} 1`,
 			`upgrades_refused_total{reason="origin"} 1`,
 		)
 	})
