@@ -26,7 +26,7 @@ final class Busy: SessionPart {
         self.session = session
     }
 
-    var needsConnection: Bool { needsFrame && session.lastWelcome?.busy == true }
+    var needsConnection: Bool { needsFrame && session.lastWelcome != nil }
 
     func set(_ countdown: Countdown) {
         self.countdown = countdown
