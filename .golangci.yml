@@ -162,8 +162,8 @@ linters:
             - unicode
             - unique
             - github.com/ringfleet/ringfleet/invitation
-            - github.com/ringfleet/ringfleet/internal/ratelimit
-            - github.com/ringfleet/ringfleet/internal/strength
+            - github.com/ringfleet/ringfleet/internal/sys/ratelimit
+            - github.com/ringfleet/ringfleet/internal/core/strength
         everywhere:
           list-mode: lax
           files:
@@ -201,7 +201,7 @@ linters:
     rules:
       # These rules apply only to the pure packages. All other code may read the clock.
       - linters: [forbidigo]
-        path-except: ^(invitation|internal/call|cluster/placement|cluster/directory)/
+        path-except: ^(invitation|internal/core/call|cluster/placement|cluster/directory)/
       # Tests of the core may use rand with a seed and print what they found.
       - linters: [forbidigo]
         path: _test\.go$

@@ -5,7 +5,7 @@ import (
 	"net"
 
 	"github.com/ringfleet/ringfleet/gateway/auth"
-	"github.com/ringfleet/ringfleet/internal/telemetry/observe"
+	"github.com/ringfleet/ringfleet/internal/node/observe"
 )
 
 // This file has the checks that keep strangers out of a node's addresses.

@@ -36,6 +36,13 @@ import (
 // API would have these methods through its embedded clients, but its documentation would not show them.
 `
 
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
 // parseTypes returns the documentation of the types in a directory, by name.
 func parseTypes(t *testing.T, dir string) map[string]*doc.Type {
 	t.Helper()

@@ -1,6 +1,6 @@
 package ringfleet
 
-import "github.com/ringfleet/ringfleet/gateway"
+import "github.com/ringfleet/ringfleet/internal/gateway"
 
 // Transport carries frames to a device, over a connection that belongs to the program. [gateway.Transport] has the
 // rules for its methods:

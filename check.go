@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/ice"
+	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

@@ -6,11 +6,11 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/gateway/auth"
-	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
+	"github.com/ringfleet/ringfleet/internal/core/session"
+	"github.com/ringfleet/ringfleet/internal/gateway"
+	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
 const (

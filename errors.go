@@ -3,7 +3,7 @@ package ringfleet
 import (
 	"errors"
 
-	"github.com/ringfleet/ringfleet/internal/apiserver"
+	"github.com/ringfleet/ringfleet/internal/api/apiserver"
 	"github.com/ringfleet/ringfleet/internal/node"
 	"github.com/ringfleet/ringfleet/internal/node/peers"
 )

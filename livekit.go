@@ -3,7 +3,7 @@ package ringfleet
 import (
 	"net/http"
 
-	"github.com/ringfleet/ringfleet/internal/node/livekit"
+	"github.com/ringfleet/ringfleet/internal/outbound/livekit"
 )
 
 // LiveKitConfig names a LiveKit server; see docs/operators/livekit.md. That server must send its webhooks to

@@ -15,7 +15,7 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/node"
-	"github.com/ringfleet/ringfleet/internal/telemetry/logsample"
+	"github.com/ringfleet/ringfleet/internal/sys/logsample"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/ringfleet/ringfleet/internal/files/kept"
+	"github.com/ringfleet/ringfleet/internal/sys/files/kept"
 )
 
 // This file gives a node what it needs to outlast a restart: a store, that store's owner, and a key for tickets.

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/node"
-	"github.com/ringfleet/ringfleet/internal/telemetry/observe"
+	"github.com/ringfleet/ringfleet/internal/node/observe"
 )
 
 // Status is a node's state, as the admin address returns it. It is not a consistent snapshot.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/ringfleet/ringfleet/cluster/link"
-	"github.com/ringfleet/ringfleet/internal/files/certs"
+	"github.com/ringfleet/ringfleet/internal/sys/files/certs"
 )
 
 // TLS has the files of a certificate. The node reads them again after a change, for new connections. If it fails to

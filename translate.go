@@ -5,12 +5,12 @@ import (
 	"slices"
 
 	"github.com/ringfleet/ringfleet/actors/homes"
-	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/ice"
+	"github.com/ringfleet/ringfleet/internal/core/session"
+	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/node"
+	"github.com/ringfleet/ringfleet/internal/node/tracing"
 	"github.com/ringfleet/ringfleet/internal/node/tuning"
-	"github.com/ringfleet/ringfleet/internal/telemetry/tracing"
-	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
 func init() {

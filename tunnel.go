@@ -5,7 +5,7 @@ import (
 	"net/netip"
 
 	"github.com/ringfleet/ringfleet/gateway/auth"
-	"github.com/ringfleet/ringfleet/internal/node/tunnels"
+	"github.com/ringfleet/ringfleet/internal/gateway/tunnels"
 )
 
 // TunnelOptions describe the socket of [Node.NewTunnelServer]. The node logs a panic of their functions, and goes on.

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/device"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/device"
 )
 
 // EventKind is the kind of an [Event]. The events of invitations have the names that are used in docs/spec.md §4.

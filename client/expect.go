@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/device"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/device"
 	"github.com/ringfleet/ringfleet/push"
 )
 

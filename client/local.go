@@ -5,8 +5,8 @@ import (
 	"crypto/rand"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/device"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/device"
 )
 
 // LocalInvitation is an invitation that this client sends. Make one with [Client.NewLocalInvitation], one per call,

@@ -3,7 +3,7 @@ package client
 import (
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/call/side"
+	"github.com/ringfleet/ringfleet/internal/core/call/side"
 )
 
 // MediaState is the state of the media from the other side, according to [Call.ReportMedia].

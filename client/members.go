@@ -6,7 +6,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/ringfleet/ringfleet/internal/call/side"
+	"github.com/ringfleet/ringfleet/internal/core/call/side"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

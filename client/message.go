@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/ringfleet/ringfleet/internal/call/side"
+	"github.com/ringfleet/ringfleet/internal/core/call/side"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

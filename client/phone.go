@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/call/side"
+	"github.com/ringfleet/ringfleet/internal/core/call/side"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

@@ -3,7 +3,7 @@ package client
 import (
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/call/side"
+	"github.com/ringfleet/ringfleet/internal/core/call/side"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

@@ -3,8 +3,8 @@ package client
 import (
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/device"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/device"
 )
 
 // applyOutput does what inv's machine asked for.

@@ -3,8 +3,8 @@ package client
 import (
 	"context"
 
+	"github.com/ringfleet/ringfleet/internal/core/device"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/device"
 )
 
 // RemoteInvitation is an invitation from another user that rang on this client. The client creates it; see

@@ -3,8 +3,8 @@ package client
 import (
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/device"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/device"
 )
 
 // The monotonic clock stops while the machine sleeps. A client that trusted it would resume calls that ended long ago,

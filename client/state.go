@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/device"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/device"
 )
 
 // machine is what [device.Local] and [device.Remote] have in common.

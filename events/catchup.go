@@ -6,7 +6,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/saved"
+	"github.com/ringfleet/ringfleet/internal/core/saved"
 )
 
 // The node that has the turn reads a sink's backlog page by page, and its sender delivers each page beside the queue.

@@ -7,9 +7,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/replica"
-	"github.com/ringfleet/ringfleet/internal/saved"
-	"github.com/ringfleet/ringfleet/internal/strength"
+	"github.com/ringfleet/ringfleet/internal/core/saved"
+	"github.com/ringfleet/ringfleet/internal/core/strength"
+	"github.com/ringfleet/ringfleet/internal/peer/replica"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
+	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

@@ -5,7 +5,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/saved"
+	"github.com/ringfleet/ringfleet/internal/core/saved"
 )
 
 // page has the events of the backlog that a sender is delivering. sender.mu guards it.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/replica"
+	"github.com/ringfleet/ringfleet/internal/peer/replica"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/saved"
+	"github.com/ringfleet/ringfleet/internal/core/saved"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/files/textfile"
+	"github.com/ringfleet/ringfleet/internal/sys/files/textfile"
 )
 
 // The headers of Standard Webhooks.

@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/web/hook"
+	"github.com/ringfleet/ringfleet/internal/sys/web/hook"
 )
 
 // The content types of the requests to a webhook.

@@ -13,8 +13,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/ringfleet/ringfleet/events"
-	"github.com/ringfleet/ringfleet/internal/telemetry/logsample"
-	"github.com/ringfleet/ringfleet/internal/web/hook"
+	"github.com/ringfleet/ringfleet/internal/sys/logsample"
+	"github.com/ringfleet/ringfleet/internal/sys/web/hook"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

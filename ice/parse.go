@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/files/textfile"
+	"github.com/ringfleet/ringfleet/internal/sys/files/textfile"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

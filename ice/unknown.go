@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringfleet/ringfleet/internal/files/textfile"
+	"github.com/ringfleet/ringfleet/internal/sys/files/textfile"
 )
 
 // The fields of a list of servers, in lower case, because package json ignores the case.

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/judge"
+	"github.com/ringfleet/ringfleet/internal/core/session"
+	"github.com/ringfleet/ringfleet/internal/load/judge"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
 // do carries out one line of a script and delivers everything that follows from it. The commands:

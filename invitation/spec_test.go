@@ -88,7 +88,7 @@ func exists(t *testing.T, name string) bool {
 		return err == nil
 	}
 	for _, pattern := range []string{
-		"*_test.go", filepath.Join("*", "*_test.go"), filepath.Join("..", "internal", "verify", "sim", "*_test.go"),
+		"*_test.go", "../internal/core/*/*_test.go", "../internal/verify/sim/*_test.go",
 	} {
 		files, err := filepath.Glob(pattern)
 		if err != nil {

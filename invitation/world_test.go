@@ -8,12 +8,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/judge"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/session"
+	"github.com/ringfleet/ringfleet/internal/load/judge"
 	"github.com/ringfleet/ringfleet/internal/verify/sim/phone"
 	"github.com/ringfleet/ringfleet/internal/verify/sim/play"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
-	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
 // world plays scripts on the production machines: homes, invitations, the directory and phones in one goroutine.

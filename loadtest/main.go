@@ -9,8 +9,8 @@ import (
 	"os/signal"
 	"syscall"
 
-	"github.com/ringfleet/ringfleet/internal/verify/fleet/chaos"
-	"github.com/ringfleet/ringfleet/internal/verify/fleet/crowd"
+	"github.com/ringfleet/ringfleet/loadtest/internal/chaos"
+	"github.com/ringfleet/ringfleet/loadtest/internal/crowd"
 )
 
 func main() {

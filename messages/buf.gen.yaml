@@ -39,5 +39,5 @@ plugins:
       - ringfleet.client.v1.ClientFrame
       - ringfleet.client.v1.ServerFrame
   # The API as an OpenAPI file, and as the types of the npm entry ringfleet/server.
-  - local: ["go", "run", "./internal/apiserver/apigen"]
+  - local: ["go", "run", "./internal/api/apigen"]
     out: .

@@ -23,7 +23,7 @@
 // (numbers, types and JSON names are for ever), and generates. The generated code is committed, so
 // that building and testing need neither buf nor a plugin; `make generate-check` fails when it is not
 // current. A new field or frame also needs a golden file: add a sample to samples_test.go of internal/wire or
-// internal/wire/peerwire, and run the tests there with -run Golden -write-golden. One of the client protocol also needs
+// internal/peer/peerwire, and run the tests there with -run Golden -write-golden. One of the client protocol also needs
 // a place in docs/clients/protocol.md.
 package messages
 

@@ -13,7 +13,7 @@ import (
 // TestNestingIsBounded checks that the schema bounds the recursion of the decoders that vtprotobuf generates. They have
 // no limit of their own, so none of their messages may contain itself.
 func TestNestingIsBounded(t *testing.T) {
-	const maxDepth = 8 // the RecursionLimit of internal/wire and internal/wire/peerwire
+	const maxDepth = 8 // the RecursionLimit of internal/wire and internal/peer/peerwire
 	checked := 0
 	for message := range protoregistry.GlobalTypes.RangeMessages {
 		if _, generated := message.New().Interface().(interface{ UnmarshalVT([]byte) error }); !generated {

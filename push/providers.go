@@ -8,8 +8,8 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/ringfleet/ringfleet/internal/files/keys"
-	"github.com/ringfleet/ringfleet/internal/push/hosts"
+	"github.com/ringfleet/ringfleet/internal/outbound/push/hosts"
+	"github.com/ringfleet/ringfleet/internal/sys/files/keys"
 )
 
 // APNs configures an app of the Apple Push Notification service.

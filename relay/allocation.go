@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/ratelimit"
+	"github.com/ringfleet/ringfleet/internal/sys/ratelimit"
 )
 
 const (

@@ -14,7 +14,7 @@ import (
 	"github.com/pion/stun/v4"
 	"github.com/pion/turn/v5"
 
-	"github.com/ringfleet/ringfleet/internal/ratelimit"
+	"github.com/ringfleet/ringfleet/internal/sys/ratelimit"
 )
 
 var errUnsupported = errors.New("the relay has no TCP allocations and no port reservations")

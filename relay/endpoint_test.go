@@ -11,7 +11,7 @@ import (
 
 	"github.com/pion/stun/v4"
 
-	"github.com/ringfleet/ringfleet/internal/relayprobe"
+	"github.com/ringfleet/ringfleet/internal/command/relayprobe"
 )
 
 var overUDP = stun.RawAttribute{Type: stun.AttrRequestedTransport, Value: []byte{17, 0, 0, 0}}

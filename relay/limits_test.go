@@ -18,7 +18,7 @@ import (
 
 	"github.com/pion/stun/v4"
 
-	"github.com/ringfleet/ringfleet/internal/relayprobe"
+	"github.com/ringfleet/ringfleet/internal/command/relayprobe"
 )
 
 func TestAllocationsOfAUser(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/ringfleet/ringfleet/internal/ratelimit"
+	"github.com/ringfleet/ringfleet/internal/sys/ratelimit"
 )
 
 // maxBindFailures bounds the system calls of one search for a port. Other programs may use ports of the range.

@@ -18,8 +18,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/ringfleet/ringfleet/internal/ratelimit"
-	"github.com/ringfleet/ringfleet/internal/telemetry/logsample"
+	"github.com/ringfleet/ringfleet/internal/sys/logsample"
+	"github.com/ringfleet/ringfleet/internal/sys/ratelimit"
 )
 
 const (

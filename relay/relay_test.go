@@ -11,7 +11,7 @@ import (
 	"github.com/pion/stun/v4"
 
 	"github.com/ringfleet/ringfleet/ice"
-	"github.com/ringfleet/ringfleet/internal/relayprobe"
+	"github.com/ringfleet/ringfleet/internal/command/relayprobe"
 )
 
 func TestTransportsAndFamilies(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/net/ipv4"
 	"golang.org/x/net/ipv6"
 
-	"github.com/ringfleet/ringfleet/internal/ratelimit"
+	"github.com/ringfleet/ringfleet/internal/sys/ratelimit"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/saved"
+	"github.com/ringfleet/ringfleet/internal/core/saved"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/store"
 )

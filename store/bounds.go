@@ -6,7 +6,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/saved"
+	"github.com/ringfleet/ringfleet/internal/core/saved"
 )
 
 const boundsColumns = `age_ms, lower_age_ms, lower_age_at, events, lower_events, lower_events_at`

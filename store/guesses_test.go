@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/store"
 )
 

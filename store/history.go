@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/events"
-	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
-	"github.com/ringfleet/ringfleet/internal/strength"
+	"github.com/ringfleet/ringfleet/internal/core/strength"
+	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

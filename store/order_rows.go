@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/pseudonym"
+	"github.com/ringfleet/ringfleet/internal/core/pseudonym"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

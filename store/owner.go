@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/ringfleet/ringfleet/internal/saved"
+	"github.com/ringfleet/ringfleet/internal/core/saved"
 )
 
 // ErrForeign means that the database belongs to another deployment. The store neither reads nor writes its data, and

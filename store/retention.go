@@ -6,7 +6,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/saved"
+	"github.com/ringfleet/ringfleet/internal/core/saved"
 )
 
 // expireLag is how long a record may outlive its retention, because nodes call Expire only now and then.

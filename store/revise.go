@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
+	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/saved"
+	"github.com/ringfleet/ringfleet/internal/core/saved"
 	"github.com/ringfleet/ringfleet/internal/sys/fair"
 	"github.com/ringfleet/ringfleet/invitation"
 )

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/ringfleet/ringfleet/events"
-	"github.com/ringfleet/ringfleet/internal/saved"
-	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
+	"github.com/ringfleet/ringfleet/internal/core/saved"
+	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

@@ -4,8 +4,8 @@ import (
 	"hash/maphash"
 	"sync"
 
-	"github.com/ringfleet/ringfleet/invitation/facts"
-	"github.com/ringfleet/ringfleet/invitation/home"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/home"
 )
 
 // activity says which changes of the view concern a home. An idle home has the zero value.

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/ringfleet/ringfleet/actors/engine"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // When a device with thousands of calls reconnects, it and the other sides of all its calls write to its home at once.

@@ -3,8 +3,8 @@ package homes
 import (
 	"sync"
 
-	"github.com/ringfleet/ringfleet/internal/call"
-	"github.com/ringfleet/ringfleet/internal/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/core/call"
+	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
 )
 
 // claims are the group calls in progress that the users in this node's part of the directory have begun.

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
-	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
 // mute is a device that the test controls step by step. It implements client.Receiver.

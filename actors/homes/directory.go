@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/cluster/directory"
-	"github.com/ringfleet/ringfleet/internal/call"
+	"github.com/ringfleet/ringfleet/internal/core/call"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // directoryParts is the node's part of the directory. It is split into tables with a lock each, so that two users

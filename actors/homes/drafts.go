@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/call"
-	"github.com/ringfleet/ringfleet/invitation/facts"
+	"github.com/ringfleet/ringfleet/internal/core/call"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
 )
 
 // Drafts is the result of [call.Home.Drafts] for one device.

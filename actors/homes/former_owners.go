@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/ringfleet/ringfleet/cluster/directory"
+	"github.com/ringfleet/ringfleet/internal/core/home"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
 // maxFormerOwners bounds [home.View.FormerOwners], because each disconnect reads all of it.

@@ -5,9 +5,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/call"
+	"github.com/ringfleet/ringfleet/internal/core/call"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // An actor must not call the methods of this file that take a context. They fail only when it is done.

@@ -8,13 +8,13 @@ import (
 
 	"github.com/ringfleet/ringfleet/actors/engine"
 	"github.com/ringfleet/ringfleet/cluster/directory"
-	"github.com/ringfleet/ringfleet/internal/call"
-	"github.com/ringfleet/ringfleet/internal/lease"
-	"github.com/ringfleet/ringfleet/internal/pace"
+	"github.com/ringfleet/ringfleet/internal/core/call"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/core/lease"
+	"github.com/ringfleet/ringfleet/internal/core/pace"
+	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
-	"github.com/ringfleet/ringfleet/invitation/home"
-	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
 // Network sends the messages of machines to other nodes and to devices. Its methods must not block, must not change

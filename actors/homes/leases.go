@@ -3,11 +3,11 @@ package homes
 import (
 	"math/rand/v2"
 
-	"github.com/ringfleet/ringfleet/internal/lease"
-	"github.com/ringfleet/ringfleet/internal/pace"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/core/lease"
+	"github.com/ringfleet/ringfleet/internal/core/pace"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
-	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
 // This file connects the machines to package lease, with which a quiet call needs no messages between nodes.

@@ -5,9 +5,9 @@ import (
 	"context"
 
 	"github.com/ringfleet/ringfleet/actors/engine"
-	"github.com/ringfleet/ringfleet/internal/call"
+	"github.com/ringfleet/ringfleet/internal/core/call"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // setLimits gives the home the limits of a login, and a mailbox that fits them.

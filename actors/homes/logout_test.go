@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // lateAnswer is the carrier of a device whose reports of an answered call do not reach the node by themselves.

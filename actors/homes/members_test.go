@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
 // crowd is a caller and some users on all nodes, who refuse each call at once.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"iter"
 
-	"github.com/ringfleet/ringfleet/internal/call"
-	"github.com/ringfleet/ringfleet/invitation/facts"
+	"github.com/ringfleet/ringfleet/internal/core/call"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
 )
 
 // move asks a home to send its device to another node. The home does so only if the callback `may` returns true for the

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
-	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
 // A move that is counted for ever would take a place in the window of each later drain.

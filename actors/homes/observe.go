@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/home"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
 // answerTimeout is how long a connected device may take to answer before it counts as unreachable. A timeout is needed

@@ -3,8 +3,8 @@ package homes
 import (
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // Stage is the report to an [Observer] that an invitation has reached a stage.

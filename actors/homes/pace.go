@@ -5,10 +5,10 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/cluster/directory"
-	"github.com/ringfleet/ringfleet/internal/pace"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/core/pace"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
-	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
 // This file connects the machines to package pace, which makes upkeep and repeats give way while nodes are behind.

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/pace"
-	"github.com/ringfleet/ringfleet/invitation/facts"
-	"github.com/ringfleet/ringfleet/invitation/home"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/core/pace"
 )
 
 // A change of members can concern a million homes. Putting them into the pacer's queues takes seconds, and the actors

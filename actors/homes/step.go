@@ -2,9 +2,9 @@ package homes
 
 import (
 	"github.com/ringfleet/ringfleet/actors/engine"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/home"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
-	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
 // step passes an input to a machine and carries out the effects.

@@ -6,10 +6,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/pace"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/core/pace"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
-	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
 // A machine sees a new view with its next input, so the host sends an update to the machines that a change concerns.

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/actors/engine"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/home"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
-	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
 // crowded is a node with one worker and many idle homes, on which ann calls ben.

@@ -14,13 +14,13 @@ import (
 
 	"github.com/ringfleet/ringfleet/actors/engine"
 	"github.com/ringfleet/ringfleet/client"
-	"github.com/ringfleet/ringfleet/internal/call"
+	"github.com/ringfleet/ringfleet/internal/core/call"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/core/session"
+	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
 	"github.com/ringfleet/ringfleet/internal/wire"
-	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
-	"github.com/ringfleet/ringfleet/invitation/home"
-	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
 // world is a cluster of hosts in one process.

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // busyAfterRenewal is how long the renewal of a lease keeps the node's users busy. So it is also how long they stay

@@ -5,8 +5,8 @@ import (
 	"maps"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // Logout says that the back end has ended the logins of a device. The zero value ends none.

@@ -3,8 +3,8 @@ package directory
 import (
 	"slices"
 
+	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // offer forwards a message of an invitation to all devices of the user, and stores the caller.

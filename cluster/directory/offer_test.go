@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // TestAllCallersLearnOfADevice: a home keeps asking while the directory names callers that the home does not know. In

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // register stores where a device is connected, and answers with the current location. It sends a new location to the

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // TestLaterLoginWithoutTimes: the directory knows a later login only from the message that reports the removal of its

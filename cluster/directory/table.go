@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // Time is a point on the clock of the directory's node.

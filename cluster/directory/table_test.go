@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // TestOddMessages: a message that lacks its subject changes nothing and is not answered. How the directory works is

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/cluster"
+	"github.com/ringfleet/ringfleet/internal/sys/logsample"
 	"github.com/ringfleet/ringfleet/internal/sys/rawio"
-	"github.com/ringfleet/ringfleet/internal/telemetry/logsample"
 )
 
 // StreamConfig configures a [Stream].

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/files/textfile"
+	"github.com/ringfleet/ringfleet/internal/sys/files/textfile"
 )
 
 // TLS configures mutual TLS: each node has a certificate for the same name from a common authority. The files are read

@@ -7,7 +7,7 @@ import (
 	"github.com/hashicorp/memberlist"
 
 	"github.com/ringfleet/ringfleet/cluster"
-	"github.com/ringfleet/ringfleet/internal/telemetry/logsample"
+	"github.com/ringfleet/ringfleet/internal/sys/logsample"
 )
 
 // These are the callbacks of memberlist. It holds a lock while it calls them, so they must not call memberlist or wait.

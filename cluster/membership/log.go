@@ -9,7 +9,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/ringfleet/ringfleet/internal/telemetry/logsample"
+	"github.com/ringfleet/ringfleet/internal/sys/logsample"
 )
 
 // memberlistLog returns a writer for the log of memberlist, lines like "2026/11/22 20:21:22 [WARN] memberlist: what".

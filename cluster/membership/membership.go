@@ -17,7 +17,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/internal/sys/alignedtick"
-	"github.com/ringfleet/ringfleet/internal/telemetry/logsample"
+	"github.com/ringfleet/ringfleet/internal/sys/logsample"
 )
 
 // Membership is this node's membership in the cluster. Create one with [Start].

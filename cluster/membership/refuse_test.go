@@ -16,7 +16,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringfleet/ringfleet/cluster"
-	"github.com/ringfleet/ringfleet/internal/telemetry/logsample"
+	"github.com/ringfleet/ringfleet/internal/sys/logsample"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )

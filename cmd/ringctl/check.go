@@ -15,7 +15,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
 	"github.com/ringfleet/ringfleet/internal/command/guide"
 	"github.com/ringfleet/ringfleet/internal/command/printable"
-	"github.com/ringfleet/ringfleet/internal/relayprobe"
+	"github.com/ringfleet/ringfleet/internal/command/relayprobe"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

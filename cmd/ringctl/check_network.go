@@ -19,7 +19,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/command/guide"
-	"github.com/ringfleet/ringfleet/internal/files/redact"
+	"github.com/ringfleet/ringfleet/internal/sys/files/redact"
 	"github.com/ringfleet/ringfleet/internal/wire"
 )
 

@@ -19,7 +19,7 @@ import (
 	"testing"
 
 	"github.com/ringfleet/ringfleet/gateway/auth"
-	"github.com/ringfleet/ringfleet/internal/relayprobe"
+	"github.com/ringfleet/ringfleet/internal/command/relayprobe"
 )
 
 // savedOnWindows writes a file with a byte-order mark and CRLF.

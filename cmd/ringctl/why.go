@@ -9,7 +9,7 @@ import (
 
 	"connectrpc.com/connect"
 
-	"github.com/ringfleet/ringfleet/internal/apiserver/explain"
+	"github.com/ringfleet/ringfleet/internal/api/explain"
 	"github.com/ringfleet/ringfleet/internal/command/printable"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )

@@ -13,8 +13,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/ringfleet/ringfleet/internal/load/fleet"
 	"github.com/ringfleet/ringfleet/internal/sys/osproc"
-	"github.com/ringfleet/ringfleet/internal/verify/fleet"
 )
 
 // TestContainer starts the node as the container does, except for its addresses, sends the requests of the probes, and

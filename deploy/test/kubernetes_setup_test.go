@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/verify/fleet"
+	"github.com/ringfleet/ringfleet/internal/load/fleet"
 )
 
 // This file adds images, DNS and the manifests to the bare Kubernetes of kubernetes/run, for TestKubernetes.

@@ -17,8 +17,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/load/fleet"
 	"github.com/ringfleet/ringfleet/internal/sys/osproc"
-	"github.com/ringfleet/ringfleet/internal/verify/fleet"
 )
 
 // start starts a program that is stopped when the test ends, and returns the submatches of awaitOutput.

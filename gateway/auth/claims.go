@@ -12,7 +12,7 @@ import (
 
 	"github.com/golang-jwt/jwt/v5"
 
-	"github.com/ringfleet/ringfleet/internal/ratelimit/userlimits"
+	"github.com/ringfleet/ringfleet/internal/sys/ratelimit/userlimits"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

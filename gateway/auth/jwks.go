@@ -14,9 +14,9 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
-	"github.com/ringfleet/ringfleet/internal/files/redact"
-	"github.com/ringfleet/ringfleet/internal/files/textfile"
-	"github.com/ringfleet/ringfleet/internal/web/hook"
+	"github.com/ringfleet/ringfleet/internal/sys/files/redact"
+	"github.com/ringfleet/ringfleet/internal/sys/files/textfile"
+	"github.com/ringfleet/ringfleet/internal/sys/web/hook"
 )
 
 // The bounds of a key set.

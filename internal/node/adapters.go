@@ -7,14 +7,14 @@ import (
 	"github.com/ringfleet/ringfleet/actors/homes"
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/cluster/directory"
-	"github.com/ringfleet/ringfleet/gateway"
-	"github.com/ringfleet/ringfleet/internal/call"
-	"github.com/ringfleet/ringfleet/internal/lease"
-	"github.com/ringfleet/ringfleet/internal/pace"
-	"github.com/ringfleet/ringfleet/internal/rpc/ask"
-	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
+	"github.com/ringfleet/ringfleet/internal/core/call"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/lease"
+	"github.com/ringfleet/ringfleet/internal/core/pace"
+	"github.com/ringfleet/ringfleet/internal/gateway"
+	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
+	"github.com/ringfleet/ringfleet/internal/peer/rpc/ask"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // newHomes returns the host of the homes of this node's devices; see docs/contributors/adr/0015-homes.md.

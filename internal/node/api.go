@@ -12,10 +12,10 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringfleet/ringfleet/events"
-	"github.com/ringfleet/ringfleet/internal/apiserver"
-	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
-	"github.com/ringfleet/ringfleet/internal/tokenfile"
-	"github.com/ringfleet/ringfleet/internal/web/local"
+	"github.com/ringfleet/ringfleet/internal/api/apiserver"
+	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
+	"github.com/ringfleet/ringfleet/internal/sys/files/tokenfile"
+	"github.com/ringfleet/ringfleet/internal/sys/web/local"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )

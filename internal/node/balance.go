@@ -10,9 +10,9 @@ import (
 
 	"github.com/ringfleet/ringfleet/actors/homes"
 	"github.com/ringfleet/ringfleet/cluster/balance"
-	"github.com/ringfleet/ringfleet/gateway"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/node/peers"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 const (

@@ -4,10 +4,10 @@ import (
 	"context"
 
 	"github.com/ringfleet/ringfleet/actors/homes"
-	"github.com/ringfleet/ringfleet/internal/call"
-	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
+	"github.com/ringfleet/ringfleet/internal/core/call"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // legsPerInvitation is the factor between a user's limit of invitations and a device's limit of legs. It is more than

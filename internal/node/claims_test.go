@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
-	"github.com/ringfleet/ringfleet/internal/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

@@ -10,12 +10,12 @@ import (
 
 	"github.com/ringfleet/ringfleet/actors/homes"
 	"github.com/ringfleet/ringfleet/events"
-	"github.com/ringfleet/ringfleet/gateway"
-	"github.com/ringfleet/ringfleet/internal/files/certs"
-	"github.com/ringfleet/ringfleet/internal/node/livekit"
+	"github.com/ringfleet/ringfleet/internal/core/session"
+	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/node/peers"
-	"github.com/ringfleet/ringfleet/internal/telemetry/tracing"
-	"github.com/ringfleet/ringfleet/invitation/session"
+	"github.com/ringfleet/ringfleet/internal/node/tracing"
+	"github.com/ringfleet/ringfleet/internal/outbound/livekit"
+	"github.com/ringfleet/ringfleet/internal/sys/files/certs"
 	"github.com/ringfleet/ringfleet/push"
 	"github.com/ringfleet/ringfleet/store"
 )

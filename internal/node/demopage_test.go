@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/ringfleet/ringfleet"
-	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/gateway"
 )
 
 // strict refuses every login.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/node/drain"
 	"github.com/ringfleet/ringfleet/internal/node/peers"
-	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
+	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 

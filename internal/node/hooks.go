@@ -5,12 +5,12 @@ import (
 	"errors"
 	"time"
 
-	"github.com/ringfleet/ringfleet/gateway"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/node/askback"
 	"github.com/ringfleet/ringfleet/internal/node/meetings"
 	"github.com/ringfleet/ringfleet/internal/node/places"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // hookOf returns the program's hook Decide or MayInvite, or nil if it has neither.

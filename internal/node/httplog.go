@@ -5,8 +5,8 @@ import (
 	"log/slog"
 	"strings"
 
-	"github.com/ringfleet/ringfleet/gateway"
-	"github.com/ringfleet/ringfleet/internal/telemetry/logsample"
+	"github.com/ringfleet/ringfleet/internal/gateway"
+	"github.com/ringfleet/ringfleet/internal/sys/logsample"
 )
 
 // newHTTPLog returns the ErrorLog of an HTTP server. It is sampled, because anybody can make handshakes fail.

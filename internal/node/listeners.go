@@ -9,14 +9,14 @@ import (
 	"net"
 	"net/http"
 
-	"github.com/ringfleet/ringfleet/gateway"
-	"github.com/ringfleet/ringfleet/internal/apiserver"
-	"github.com/ringfleet/ringfleet/internal/files/certs"
-	"github.com/ringfleet/ringfleet/internal/node/livekit"
+	"github.com/ringfleet/ringfleet/internal/api/apiserver"
+	"github.com/ringfleet/ringfleet/internal/gateway"
+	"github.com/ringfleet/ringfleet/internal/node/observe"
+	"github.com/ringfleet/ringfleet/internal/node/pages"
 	"github.com/ringfleet/ringfleet/internal/node/pushes"
-	"github.com/ringfleet/ringfleet/internal/telemetry/observe"
-	"github.com/ringfleet/ringfleet/internal/web/pages"
-	"github.com/ringfleet/ringfleet/internal/web/sharedport"
+	"github.com/ringfleet/ringfleet/internal/outbound/livekit"
+	"github.com/ringfleet/ringfleet/internal/sys/files/certs"
+	"github.com/ringfleet/ringfleet/internal/sys/web/sharedport"
 )
 
 // listeners are the HTTP servers of a node, and their certificates.

@@ -7,8 +7,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
-	"github.com/ringfleet/ringfleet/internal/files/certs"
-	"github.com/ringfleet/ringfleet/internal/telemetry/observe"
+	"github.com/ringfleet/ringfleet/internal/node/observe"
+	"github.com/ringfleet/ringfleet/internal/sys/files/certs"
 )
 
 // metrics are the metrics of a node, and the registries that have them.

@@ -3,9 +3,9 @@
 //	actors/homes   the devices that are connected to this node, and their invitations; this node's part of the directory
 //	gateway        connections
 //	peers          the other nodes, and whether this one may serve
-//	internal/rpc   requests to other nodes, and theirs to this one
+//	internal/peer/rpc   requests to other nodes, and theirs to this one
 //	users          looks up a user's devices and invitations on the nodes that have them
-//	apihandlers    the API's requests about this node's users, and the calls that it makes on their behalf
+//	agent    the API's requests about this node's users, and the calls that it makes on their behalf
 //	askback        calls may-invite on the node whose program has made a request
 //	places         the number of calls that may-invite allows for a key
 //	eventsource    events for back ends
@@ -35,32 +35,32 @@ import (
 	"github.com/ringfleet/ringfleet/actors/homes"
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/events"
-	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/gateway/auth"
-	"github.com/ringfleet/ringfleet/internal/apiserver"
-	"github.com/ringfleet/ringfleet/internal/node/apihandlers"
+	"github.com/ringfleet/ringfleet/internal/api/agent"
+	"github.com/ringfleet/ringfleet/internal/api/apiserver"
+	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/core/saved"
+	"github.com/ringfleet/ringfleet/internal/core/session"
+	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/node/askback"
 	"github.com/ringfleet/ringfleet/internal/node/calllog"
 	"github.com/ringfleet/ringfleet/internal/node/donotdisturb"
 	"github.com/ringfleet/ringfleet/internal/node/drafts"
 	"github.com/ringfleet/ringfleet/internal/node/eventsource"
-	"github.com/ringfleet/ringfleet/internal/node/livekit"
+	"github.com/ringfleet/ringfleet/internal/node/observe"
 	"github.com/ringfleet/ringfleet/internal/node/orders"
 	"github.com/ringfleet/ringfleet/internal/node/peers"
 	"github.com/ringfleet/ringfleet/internal/node/places"
 	"github.com/ringfleet/ringfleet/internal/node/pushes"
 	"github.com/ringfleet/ringfleet/internal/node/replication"
-	"github.com/ringfleet/ringfleet/internal/node/storage"
+	"github.com/ringfleet/ringfleet/internal/node/tracing"
 	"github.com/ringfleet/ringfleet/internal/node/users"
-	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
-	"github.com/ringfleet/ringfleet/internal/rpc"
-	"github.com/ringfleet/ringfleet/internal/saved"
-	"github.com/ringfleet/ringfleet/internal/telemetry/observe"
-	"github.com/ringfleet/ringfleet/internal/telemetry/tracing"
-	"github.com/ringfleet/ringfleet/internal/tokenfile"
+	"github.com/ringfleet/ringfleet/internal/outbound/livekit"
+	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
+	"github.com/ringfleet/ringfleet/internal/peer/rpc"
+	"github.com/ringfleet/ringfleet/internal/storage"
+	"github.com/ringfleet/ringfleet/internal/sys/files/tokenfile"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/home"
-	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
 // Node is a running node. Make it with [Start]. Its methods are safe for concurrent use.
@@ -88,7 +88,7 @@ type Node struct {
 	storage      *storage.Storage
 	drafts       *drafts.Saver // nil: there is no history
 	callLog      *calllog.Log
-	handlers     *apihandlers.Handlers
+	handlers     *agent.Handlers
 	hooks        *askback.Hooks    // nil if everybody may invite everybody
 	places       *places.Places    // nil like hooks
 	api          *apiserver.Server // nil: there is no API
@@ -293,7 +293,7 @@ func (n *Node) connect() {
 	n.rooms = livekit.Start(livekit.Config{
 		Settings: c.LiveKit, Calls: n.users, ChangedWithin: n.peers.ChangedWithin, WallClock: c.WallClock, Logger: c.Logger,
 	})
-	n.handlers = apihandlers.New(apihandlers.Config{
+	n.handlers = agent.New(agent.Config{
 		Self: n.self(), Cluster: agentCluster{n}, Nodes: n.remote, Users: n.users, Busy: n.doNotDisturb, Outcomes: store,
 		Linger: c.Session.Timers.Linger, WallClock: c.WallClock, Carrier: n, Recorded: n.storage.Outcome,
 		Unregister: n.unregisterSession,

@@ -13,7 +13,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
-	"github.com/ringfleet/ringfleet/gateway"
+	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/wire"
 )
 

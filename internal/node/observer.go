@@ -7,8 +7,8 @@ import (
 
 	"github.com/ringfleet/ringfleet/actors/homes"
 	"github.com/ringfleet/ringfleet/cluster"
-	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
-	"github.com/ringfleet/ringfleet/internal/telemetry/observe"
+	"github.com/ringfleet/ringfleet/internal/node/observe"
+	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

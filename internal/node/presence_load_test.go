@@ -17,9 +17,9 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/outbound/permission"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/permission"
 )
 
 // smallBackEnd has four workers, which need 50 ms for a request. They take the requests in order, and also work on

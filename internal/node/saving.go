@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/cluster"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/saved"
 	"github.com/ringfleet/ringfleet/internal/node/drafts"
-	"github.com/ringfleet/ringfleet/internal/saved"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // This file connects the two things that a node with a history saves: its calls in progress, and its overdue events.

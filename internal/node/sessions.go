@@ -8,13 +8,13 @@ import (
 
 	"connectrpc.com/connect"
 
-	"github.com/ringfleet/ringfleet/gateway"
-	"github.com/ringfleet/ringfleet/internal/apiserver"
-	"github.com/ringfleet/ringfleet/internal/pseudonym"
-	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
-	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
+	"github.com/ringfleet/ringfleet/internal/api/apiserver"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/pseudonym"
+	"github.com/ringfleet/ringfleet/internal/gateway"
+	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
+	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/push"
 )
@@ -96,7 +96,7 @@ func (n *Node) sessionOfRequest(ctx context.Context, r *apipb.PutRegistrationReq
 	return pseudonym.Session(user, session), nil
 }
 
-// unregisterSession implements apihandlers.Config.Unregister. The session of a device's home wins over the session in
+// unregisterSession implements agent.Config.Unregister. The session of a device's home wins over the session in
 // which the device has registered.
 func (n *Node) unregisterSession(
 	ctx context.Context, user invitation.User, session string, known []peerwire.KnownDevice,

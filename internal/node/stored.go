@@ -6,9 +6,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/rpc"
+	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/home"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 

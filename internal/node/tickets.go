@@ -4,7 +4,7 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 
-	"github.com/ringfleet/ringfleet/internal/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
 )
 
 // ticketKeys returns the keys for the tickets of calls, from the first setting that has any. Package ringfleet

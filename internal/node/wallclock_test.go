@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // welcomed records the stamps of logins.

@@ -14,7 +14,7 @@ import (
 	"github.com/sideshow/apns2/payload"
 	"github.com/sideshow/apns2/token"
 
-	"github.com/ringfleet/ringfleet/internal/verify/pushmock"
+	"github.com/ringfleet/ringfleet/internal/load/pushmock"
 	"github.com/ringfleet/ringfleet/push"
 )
 

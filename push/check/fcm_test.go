@@ -11,7 +11,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/ringfleet/ringfleet/internal/verify/pushmock"
+	"github.com/ringfleet/ringfleet/internal/load/pushmock"
 	"github.com/ringfleet/ringfleet/push"
 )
 

@@ -16,8 +16,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/push/provider"
-	"github.com/ringfleet/ringfleet/internal/verify/pushmock"
+	"github.com/ringfleet/ringfleet/internal/load/pushmock"
+	"github.com/ringfleet/ringfleet/internal/outbound/push/provider"
 	"github.com/ringfleet/ringfleet/internal/verify/testport"
 	"github.com/ringfleet/ringfleet/push"
 )

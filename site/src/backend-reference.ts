@@ -34,7 +34,7 @@ interface Service {
   description: string;
 }
 
-const source = "internal/apiserver/openapi.json";
+const source = "internal/api/apiserver/openapi.json";
 const api = JSON.parse(readFile(source)) as {
   info: { description: string };
   tags: Service[];

@@ -24,7 +24,7 @@ rmSync(pagesDir, { recursive: true, force: true });
 for (const file of listFiles("*.md", "docs")) {
   cpSync(join(root, file), join(pagesDir, pageOf(file)));
 }
-cpSync(join(root, "internal/web/pages/phones/icon.svg"), join(pagesDir, "public/icon.svg"));
+cpSync(join(root, "internal/node/pages/phones/icon.svg"), join(pagesDir, "public/icon.svg"));
 
 writeHome(join(pagesDir, "index.md"));
 writeGoReference(join(pagesDir, "reference/go"));

@@ -18,7 +18,7 @@ import (
 
 	"modernc.org/sqlite"
 
-	"github.com/ringfleet/ringfleet/internal/files/redact"
+	"github.com/ringfleet/ringfleet/internal/sys/files/redact"
 	"github.com/ringfleet/ringfleet/store"
 )
 

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/ringfleet/ringfleet/internal/files/redact"
-	"github.com/ringfleet/ringfleet/internal/files/textfile"
+	"github.com/ringfleet/ringfleet/internal/sys/files/redact"
+	"github.com/ringfleet/ringfleet/internal/sys/files/textfile"
 )
 
 // file reads a file of settings, one a line:

@@ -14,8 +14,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringfleet/ringfleet/internal/files/redact"
-	"github.com/ringfleet/ringfleet/internal/files/textfile"
+	"github.com/ringfleet/ringfleet/internal/sys/files/redact"
+	"github.com/ringfleet/ringfleet/internal/sys/files/textfile"
 )
 
 // Sources are where settings come from. With the zero value, only the arguments are read. The shell has already removed

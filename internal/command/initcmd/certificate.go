@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/ringfleet/ringfleet/internal/command/acme"
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
-	"github.com/ringfleet/ringfleet/internal/files/textfile"
-	"github.com/ringfleet/ringfleet/internal/web/acme"
+	"github.com/ringfleet/ringfleet/internal/sys/files/textfile"
 )
 
 // UsesACME reports whether the node gets its certificate by itself.

@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
-	"github.com/ringfleet/ringfleet/internal/files/textfile"
+	"github.com/ringfleet/ringfleet/internal/sys/files/textfile"
 )
 
 // The permissions of files. Only its owner can enter the outer folder, which therefore protects all of them. systemd

@@ -18,10 +18,10 @@ import (
 	"strings"
 	"text/template"
 
-	"github.com/ringfleet/ringfleet/gateway"
+	"github.com/ringfleet/ringfleet/internal/command/acme"
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
 	"github.com/ringfleet/ringfleet/internal/command/guide"
-	"github.com/ringfleet/ringfleet/internal/web/acme"
+	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/relay"
 )
 

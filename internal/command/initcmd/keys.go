@@ -12,8 +12,8 @@ import (
 	"encoding/pem"
 	"fmt"
 
-	"github.com/ringfleet/ringfleet/internal/files/keys"
-	"github.com/ringfleet/ringfleet/internal/files/textfile"
+	"github.com/ringfleet/ringfleet/internal/sys/files/keys"
+	"github.com/ringfleet/ringfleet/internal/sys/files/textfile"
 )
 
 // addKeys adds the missing keys. The node gets only the public key and the hashes of tokens. While it has those, their

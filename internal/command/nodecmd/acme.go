@@ -6,9 +6,9 @@ import (
 	"net"
 
 	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/internal/command/acme"
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
-	"github.com/ringfleet/ringfleet/internal/telemetry/logsample"
-	"github.com/ringfleet/ringfleet/internal/web/acme"
+	"github.com/ringfleet/ringfleet/internal/sys/logsample"
 )
 
 func (s *settings) registerACME(f *flag.FlagSet) {

@@ -7,9 +7,9 @@ import (
 	"net"
 
 	"github.com/ringfleet/ringfleet"
-	"github.com/ringfleet/ringfleet/internal/apiserver"
+	"github.com/ringfleet/ringfleet/internal/api/apiserver"
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
-	"github.com/ringfleet/ringfleet/internal/tokenfile"
+	"github.com/ringfleet/ringfleet/internal/sys/files/tokenfile"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

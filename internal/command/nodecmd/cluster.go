@@ -14,7 +14,7 @@ import (
 	"github.com/ringfleet/ringfleet/cluster/membership"
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
 	"github.com/ringfleet/ringfleet/internal/command/version"
-	"github.com/ringfleet/ringfleet/internal/files/textfile"
+	"github.com/ringfleet/ringfleet/internal/sys/files/textfile"
 )
 
 // clusterSettings are the settings for a cluster.

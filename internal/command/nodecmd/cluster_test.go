@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet"
-	"github.com/ringfleet/ringfleet/internal/verify/fleet"
+	"github.com/ringfleet/ringfleet/internal/load/fleet"
 	"github.com/ringfleet/ringfleet/internal/verify/testcert"
 	"github.com/ringfleet/ringfleet/invitation"
 )

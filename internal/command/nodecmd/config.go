@@ -12,10 +12,10 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/command/acme"
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
 	"github.com/ringfleet/ringfleet/internal/command/guide"
-	"github.com/ringfleet/ringfleet/internal/files/redact"
-	"github.com/ringfleet/ringfleet/internal/web/acme"
+	"github.com/ringfleet/ringfleet/internal/sys/files/redact"
 )
 
 // envPrefix is the prefix of the environment variables. For example, --client-address is RINGFLEET_CLIENT_ADDRESS.

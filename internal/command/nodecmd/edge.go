@@ -8,8 +8,8 @@ import (
 	"net/netip"
 
 	"github.com/ringfleet/ringfleet"
-	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
+	"github.com/ringfleet/ringfleet/internal/gateway"
 )
 
 // edgeSettings are the settings for TLS, proxies and origins of clients' connections.

@@ -15,8 +15,8 @@ import (
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/events/jetstream"
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
-	"github.com/ringfleet/ringfleet/internal/files/textfile"
 	"github.com/ringfleet/ringfleet/internal/sys/days"
+	"github.com/ringfleet/ringfleet/internal/sys/files/textfile"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

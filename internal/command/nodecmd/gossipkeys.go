@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet"
-	"github.com/ringfleet/ringfleet/internal/files/filereload"
+	"github.com/ringfleet/ringfleet/internal/sys/files/filereload"
 )
 
 // gossipKeys reloads the file of gossip keys while the node runs.

@@ -9,8 +9,8 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/ice"
-	"github.com/ringfleet/ringfleet/internal/files/filereload"
-	"github.com/ringfleet/ringfleet/internal/files/textfile"
+	"github.com/ringfleet/ringfleet/internal/sys/files/filereload"
+	"github.com/ringfleet/ringfleet/internal/sys/files/textfile"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

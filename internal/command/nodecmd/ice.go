@@ -10,8 +10,8 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/ice"
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
-	"github.com/ringfleet/ringfleet/internal/files/filereload"
-	"github.com/ringfleet/ringfleet/internal/files/textfile"
+	"github.com/ringfleet/ringfleet/internal/sys/files/filereload"
+	"github.com/ringfleet/ringfleet/internal/sys/files/textfile"
 )
 
 // minTURNSecret is a number of bytes. Every user gets a signature, and could guess a short secret from it.

@@ -9,7 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
-	"github.com/ringfleet/ringfleet/permission"
+	"github.com/ringfleet/ringfleet/internal/outbound/permission"
 )
 
 // inviteSettings are the settings for who may call whom.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/ringfleet/ringfleet"
-	"github.com/ringfleet/ringfleet/internal/files/textfile"
+	"github.com/ringfleet/ringfleet/internal/sys/files/textfile"
 )
 
 // liveKitSettings are the settings for a LiveKit server.

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/verify/fleet"
+	"github.com/ringfleet/ringfleet/internal/load/fleet"
 )
 
 // startNodes starts a command with --nodes 3, and returns the admin URLs in its table.

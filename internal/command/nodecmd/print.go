@@ -10,7 +10,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
-	"github.com/ringfleet/ringfleet/internal/files/redact"
+	"github.com/ringfleet/ringfleet/internal/sys/files/redact"
 )
 
 // print writes the settings in use as a file for --config, each with its origin. It shows no secrets, because secrets

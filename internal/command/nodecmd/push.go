@@ -11,7 +11,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/events"
-	"github.com/ringfleet/ringfleet/internal/push/apps"
+	"github.com/ringfleet/ringfleet/internal/outbound/push/apps"
 )
 
 // pushSettings are the settings for push notifications (docs/operators/push.md).

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ringfleet/ringfleet/internal/verify/pushmock"
+	"github.com/ringfleet/ringfleet/internal/load/pushmock"
 )
 
 // TestPushNeedsOneFlagOnALaptop: with development authentication the links and the store have defaults.

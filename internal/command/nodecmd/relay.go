@@ -13,7 +13,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/ice"
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
-	"github.com/ringfleet/ringfleet/internal/files/certs"
+	"github.com/ringfleet/ringfleet/internal/sys/files/certs"
 	"github.com/ringfleet/ringfleet/relay"
 )
 

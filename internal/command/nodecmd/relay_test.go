@@ -24,7 +24,7 @@ import (
 	"github.com/pion/stun/v4"
 
 	"github.com/ringfleet/ringfleet/ice"
-	"github.com/ringfleet/ringfleet/internal/relayprobe"
+	"github.com/ringfleet/ringfleet/internal/command/relayprobe"
 	"github.com/ringfleet/ringfleet/internal/verify/testport"
 	"github.com/ringfleet/ringfleet/invitation"
 )

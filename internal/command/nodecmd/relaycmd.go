@@ -20,8 +20,8 @@ import (
 
 	"github.com/ringfleet/ringfleet/ice"
 	"github.com/ringfleet/ringfleet/internal/command/guide"
-	"github.com/ringfleet/ringfleet/internal/telemetry/observe"
-	"github.com/ringfleet/ringfleet/internal/tokenfile"
+	"github.com/ringfleet/ringfleet/internal/node/observe"
+	"github.com/ringfleet/ringfleet/internal/sys/files/tokenfile"
 )
 
 const relayUsage = `ringfleet relay: a STUN and TURN relay without a node, for clusters

@@ -13,9 +13,9 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
-	"github.com/ringfleet/ringfleet/internal/files/redact"
-	"github.com/ringfleet/ringfleet/internal/files/textfile"
 	"github.com/ringfleet/ringfleet/internal/sys/days"
+	"github.com/ringfleet/ringfleet/internal/sys/files/redact"
+	"github.com/ringfleet/ringfleet/internal/sys/files/textfile"
 	"github.com/ringfleet/ringfleet/store"
 	"github.com/ringfleet/ringfleet/store/postgres"
 	"github.com/ringfleet/ringfleet/store/sqlite"

@@ -14,7 +14,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/command/initcmd"
 	"github.com/ringfleet/ringfleet/internal/command/trycmd"
 	"github.com/ringfleet/ringfleet/internal/command/version"
-	"github.com/ringfleet/ringfleet/internal/files/redact"
+	"github.com/ringfleet/ringfleet/internal/sys/files/redact"
 )
 
 // A subcommand has a few flags of its own, and reads none of the node's settings.

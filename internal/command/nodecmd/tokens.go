@@ -12,9 +12,9 @@ import (
 
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
-	"github.com/ringfleet/ringfleet/internal/files/filereload"
-	"github.com/ringfleet/ringfleet/internal/files/textfile"
-	"github.com/ringfleet/ringfleet/internal/ratelimit/userlimits"
+	"github.com/ringfleet/ringfleet/internal/sys/files/filereload"
+	"github.com/ringfleet/ringfleet/internal/sys/files/textfile"
+	"github.com/ringfleet/ringfleet/internal/sys/ratelimit/userlimits"
 )
 
 // tokenSettings are the settings for the authentication of clients.

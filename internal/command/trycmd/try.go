@@ -20,10 +20,10 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet"
-	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
 	"github.com/ringfleet/ringfleet/internal/command/guide"
-	"github.com/ringfleet/ringfleet/internal/web/pages"
+	"github.com/ringfleet/ringfleet/internal/gateway"
+	"github.com/ringfleet/ringfleet/internal/node/pages"
 )
 
 const help = `ringfleet try: lets the phones in your Wi-Fi call each other.

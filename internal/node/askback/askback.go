@@ -12,9 +12,9 @@ import (
 	"sync/atomic"
 
 	"github.com/ringfleet/ringfleet/internal/node/meetings"
-	"github.com/ringfleet/ringfleet/internal/rpc"
+	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
+	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/internal/sys/fair"
-	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )

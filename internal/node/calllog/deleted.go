@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/node/storage"
-	"github.com/ringfleet/ringfleet/internal/replica"
-	"github.com/ringfleet/ringfleet/internal/rpc"
+	"github.com/ringfleet/ringfleet/internal/peer/replica"
+	"github.com/ringfleet/ringfleet/internal/peer/rpc"
+	"github.com/ringfleet/ringfleet/internal/storage"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 	"github.com/ringfleet/ringfleet/store"

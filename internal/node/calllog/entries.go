@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/rpc"
-	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
+	"github.com/ringfleet/ringfleet/internal/peer/rpc"
+	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/node/replication"
-	"github.com/ringfleet/ringfleet/internal/node/storage"
-	"github.com/ringfleet/ringfleet/internal/replica"
-	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
-	"github.com/ringfleet/ringfleet/internal/rpc"
+	"github.com/ringfleet/ringfleet/internal/peer/replica"
+	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
+	"github.com/ringfleet/ringfleet/internal/peer/rpc"
+	"github.com/ringfleet/ringfleet/internal/storage"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )

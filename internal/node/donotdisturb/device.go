@@ -10,11 +10,11 @@ import (
 
 	"connectrpc.com/connect"
 
-	"github.com/ringfleet/ringfleet/internal/rpc"
-	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
-	"github.com/ringfleet/ringfleet/internal/rpc/busycause"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/peer/rpc"
+	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
+	"github.com/ringfleet/ringfleet/internal/peer/rpc/busycause"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 
@@ -53,7 +53,7 @@ func (u *Users) getBusy(_ context.Context, r *apipb.GetUserRequest) (*apipb.Busy
 	return &apipb.BusyState{}, nil
 }
 
-// State implements apihandlers.Busy.
+// State implements agent.Busy.
 func (u *Users) State(user invitation.User) *apipb.BusyState {
 	e, ok := u.table.Get(string(user))
 	if !ok {
@@ -62,7 +62,7 @@ func (u *Users) State(user invitation.User) *apipb.BusyState {
 	return &apipb.BusyState{RemainingMs: max(milliseconds(time.Until(e.Expires)), 1), Response: e.Value}
 }
 
-// Devices implements apihandlers.Busy.
+// Devices implements agent.Busy.
 func (u *Users) Devices(user invitation.User) (states []*apipb.BusyState) {
 	now, found := u.homes.Now(), u.homes.BusyDevices(user)
 	for _, name := range slices.Sorted(maps.Keys(found)) {
@@ -90,7 +90,7 @@ func causesOf(b facts.Busy, now invitation.Time) []string {
 	return nil
 }
 
-// Release implements apihandlers.Busy.
+// Release implements agent.Busy.
 func (u *Users) Release(user invitation.User, which func(invitation.Device) bool) (names []string) {
 	for name := range u.homes.BusyDevices(user) {
 		if which(name) {

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/saved"
+	"github.com/ringfleet/ringfleet/internal/core/saved"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringfleet/ringfleet/invitation/facts"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
 )
 
 const (

@@ -10,9 +10,9 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/ringfleet/ringfleet/events"
-	"github.com/ringfleet/ringfleet/internal/rpc"
-	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
-	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
+	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
+	"github.com/ringfleet/ringfleet/internal/peer/rpc"
+	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 

@@ -10,12 +10,12 @@ import (
 
 	"github.com/ringfleet/ringfleet/actors/homes"
 	"github.com/ringfleet/ringfleet/events"
-	"github.com/ringfleet/ringfleet/internal/call"
-	"github.com/ringfleet/ringfleet/internal/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/core/call"
+	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/node/peers"
 	"github.com/ringfleet/ringfleet/internal/node/replication"
-	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
-	"github.com/ringfleet/ringfleet/internal/rpc"
+	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
+	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"connectrpc.com/connect"
 
-	"github.com/ringfleet/ringfleet/internal/rpc"
+	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )

@@ -9,7 +9,7 @@ import (
 	"sync"
 
 	"github.com/ringfleet/ringfleet/internal/sys/fair"
-	"github.com/ringfleet/ringfleet/internal/telemetry/logsample"
+	"github.com/ringfleet/ringfleet/internal/sys/logsample"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

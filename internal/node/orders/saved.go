@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/ringfleet/ringfleet/internal/node/replication"
-	"github.com/ringfleet/ringfleet/internal/replica"
+	"github.com/ringfleet/ringfleet/internal/peer/replica"
 )
 
 // saver converts between a table and the store.

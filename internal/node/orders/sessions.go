@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/pseudonym"
+	"github.com/ringfleet/ringfleet/internal/core/pseudonym"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/store"
 )

@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/pseudonym"
 	"github.com/ringfleet/ringfleet/internal/node/replication"
-	"github.com/ringfleet/ringfleet/internal/pseudonym"
-	"github.com/ringfleet/ringfleet/internal/replica"
+	"github.com/ringfleet/ringfleet/internal/peer/replica"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/cluster/link"
-	"github.com/ringfleet/ringfleet/invitation/facts"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
 )
 
 // A slow member must not be taken for dead. So a member stays while its link answers, even if the gossip finds it dead.

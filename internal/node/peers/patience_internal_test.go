@@ -14,7 +14,7 @@ import (
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/cluster/membership"
-	"github.com/ringfleet/ringfleet/invitation/facts"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
 )
 
 func TestPatience(t *testing.T) {

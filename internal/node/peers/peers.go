@@ -20,10 +20,10 @@ import (
 	"github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/cluster/membership"
 	"github.com/ringfleet/ringfleet/cluster/placement"
-	"github.com/ringfleet/ringfleet/internal/telemetry/observe"
-	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/node/observe"
+	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // Link reaches the other members.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/cluster"
-	"github.com/ringfleet/ringfleet/invitation/facts"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
 )
 
 // A member can lose this node while this node keeps that member, for example because this node is late or paused. This

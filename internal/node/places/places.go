@@ -15,7 +15,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/ringfleet/ringfleet/internal/node/askback"
-	"github.com/ringfleet/ringfleet/internal/rpc"
+	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/internal/sys/fair"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"

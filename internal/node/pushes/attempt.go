@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/push/provider"
+	"github.com/ringfleet/ringfleet/internal/outbound/push/provider"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/push"
 )

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/push/provider"
+	"github.com/ringfleet/ringfleet/internal/outbound/push/provider"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/push"

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/actors/homes"
-	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/push"
 )
 

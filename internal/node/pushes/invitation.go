@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/actors/engine"
-	"github.com/ringfleet/ringfleet/internal/push/provider"
+	"github.com/ringfleet/ringfleet/internal/outbound/push/provider"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/push"
 )

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/push/provider"
+	"github.com/ringfleet/ringfleet/internal/outbound/push/provider"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

@@ -3,7 +3,7 @@ package pushes
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/ringfleet/ringfleet/internal/push/provider"
+	"github.com/ringfleet/ringfleet/internal/outbound/push/provider"
 	"github.com/ringfleet/ringfleet/push"
 )
 

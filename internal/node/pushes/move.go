@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/push/provider"
-	"github.com/ringfleet/ringfleet/internal/replica"
-	"github.com/ringfleet/ringfleet/invitation/home"
+	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/outbound/push/provider"
+	"github.com/ringfleet/ringfleet/internal/peer/replica"
 	"github.com/ringfleet/ringfleet/push"
 )
 

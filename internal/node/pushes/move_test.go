@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/actors/engine"
-	"github.com/ringfleet/ringfleet/internal/push/provider"
-	"github.com/ringfleet/ringfleet/internal/replica"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/outbound/push/provider"
+	"github.com/ringfleet/ringfleet/internal/peer/replica"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 var failsOnce = []provider.Verdict{

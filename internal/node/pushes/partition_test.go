@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/actors/engine"
-	"github.com/ringfleet/ringfleet/internal/replica"
+	"github.com/ringfleet/ringfleet/internal/peer/replica"
 	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 	"github.com/ringfleet/ringfleet/invitation"
 )

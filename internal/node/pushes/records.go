@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/push/provider"
-	"github.com/ringfleet/ringfleet/internal/rpc"
+	"github.com/ringfleet/ringfleet/internal/outbound/push/provider"
+	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/push"

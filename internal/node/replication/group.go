@@ -11,8 +11,8 @@ import (
 
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/internal/node/peers"
-	"github.com/ringfleet/ringfleet/internal/replica"
-	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
+	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
+	"github.com/ringfleet/ringfleet/internal/peer/replica"
 )
 
 // flushTimeout bounds how long a stopping node waits for acknowledgements.

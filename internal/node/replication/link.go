@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/replica"
-	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
+	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
+	"github.com/ringfleet/ringfleet/internal/peer/replica"
 )
 
 // messageBytes is the size of keys and values after which a batch continues in another message. It leaves room for the

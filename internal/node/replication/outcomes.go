@@ -3,9 +3,9 @@ package replication
 import (
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/replica"
-	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
-	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
+	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
+	"github.com/ringfleet/ringfleet/internal/peer/replica"
+	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

@@ -3,7 +3,7 @@ package tuning
 
 import (
 	"github.com/ringfleet/ringfleet/cluster/membership"
-	"github.com/ringfleet/ringfleet/gateway"
+	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/node/peers"
 )
 

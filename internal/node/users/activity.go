@@ -5,10 +5,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/rpc"
-	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/peer/rpc"
+	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 

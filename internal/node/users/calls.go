@@ -8,13 +8,13 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringfleet/ringfleet/internal/call"
-	"github.com/ringfleet/ringfleet/internal/rpc"
-	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
+	"github.com/ringfleet/ringfleet/internal/core/call"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
+	"github.com/ringfleet/ringfleet/internal/peer/rpc"
+	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
 	"github.com/ringfleet/ringfleet/internal/wire"
-	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
@@ -118,7 +118,7 @@ func (u *Users) hangUp(ctx context.Context, r *apipb.HangUpRequest) (*apipb.Hang
 	return &apipb.HangUpResponse{Calls: calls}, err
 }
 
-// EndCalls implements apihandlers.Users.
+// EndCalls implements agent.Users.
 func (u *Users) EndCalls(ctx context.Context, user invitation.User, device invitation.Device) error {
 	_, err := u.order(ctx, user, call.Order{Device: device, Reason: invitation.CallLoggedOut})
 	return err

@@ -9,13 +9,13 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
-	"github.com/ringfleet/ringfleet/internal/call"
-	"github.com/ringfleet/ringfleet/internal/call/ticket"
-	"github.com/ringfleet/ringfleet/internal/rpc"
-	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
-	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
+	"github.com/ringfleet/ringfleet/internal/core/call"
+	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
+	"github.com/ringfleet/ringfleet/internal/peer/rpc"
+	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
@@ -25,7 +25,7 @@ import (
 // prepareTime is how long an add waits for a home that has not heard from the other members yet.
 const prepareTime = 2 * time.Second
 
-// PrepareAdd implements apihandlers.Users.
+// PrepareAdd implements agent.Users.
 func (u *Users) PrepareAdd(ctx context.Context, r *apipb.AddMemberRequest) (*ticket.Group, error) {
 	c, err := u.findCall(ctx, r.GetUser(), r.GetCallId(), false)
 	if err != nil {
@@ -72,7 +72,7 @@ func (u *Users) prepareAddHere(ctx context.Context, r *peerpb.DeviceCallsRequest
 	return &peerpb.PreparedAdd{CallGroup: []byte(a.Seats)}, nil
 }
 
-// ExpectGuest implements apihandlers.Users.
+// ExpectGuest implements agent.Users.
 func (u *Users) ExpectGuest(
 	ctx context.Context, member invitation.User, terms *invitation.Terms, wait time.Duration, ring call.Ring,
 ) (*apipb.Call, error) {
@@ -128,7 +128,7 @@ func withoutContent(record []byte) string {
 	return string(short)
 }
 
-// SeeksCaller implements apihandlers.Users.
+// SeeksCaller implements agent.Users.
 func (u *Users) SeeksCaller(ctx context.Context, callee invitation.User, id invitation.ID) (bool, error) {
 	response, err := u.Remote.DoAtOwner(ctx, invitation.ShardOf(callee), rpc.SeeksCaller, &peerpb.DeviceCallsRequest{
 		Device: &peerpb.DeviceName{User: string(callee)}, InvitationId: id[:],
@@ -156,7 +156,7 @@ func (u *Users) seeksCallerHere(ctx context.Context, r *peerpb.DeviceCallsReques
 	return wrapperspb.Bool(seeks), err
 }
 
-// EndCallOfTwo implements apihandlers.Users.
+// EndCallOfTwo implements agent.Users.
 func (u *Users) EndCallOfTwo(ctx context.Context, user, peer invitation.User, except invitation.ID) error {
 	calls, err := u.callsAtHomes(ctx, user)
 	for _, c := range calls {

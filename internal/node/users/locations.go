@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/node/replication"
-	"github.com/ringfleet/ringfleet/internal/replica"
+	"github.com/ringfleet/ringfleet/internal/peer/replica"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

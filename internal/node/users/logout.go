@@ -4,15 +4,15 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/ringfleet/ringfleet/internal/rpc"
-	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
-	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
+	"github.com/ringfleet/ringfleet/internal/peer/rpc"
+	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
-// LogOut implements apihandlers.Users.
+// LogOut implements agent.Users.
 func (u *Users) LogOut(ctx context.Context, user invitation.User, d *peerwire.KnownDevice) error {
 	if !u.Homes.Complete() { // the user may have further devices to log out
 		return errRegistering
@@ -27,7 +27,7 @@ func (u *Users) LogOutHere(ctx context.Context, user invitation.User, device inv
 	return u.Homes.LogOut(ctx, facts.Device{User: user, Name: device}, conn)
 }
 
-// EndLogins implements apihandlers.Users.
+// EndLogins implements agent.Users.
 func (u *Users) EndLogins(user invitation.User, device invitation.Device) (awaitCopy func(context.Context)) {
 	var lastLogin uint64
 	for _, d := range u.Homes.Places(user) {
@@ -36,7 +36,7 @@ func (u *Users) EndLogins(user invitation.User, device invitation.Device) (await
 	return u.Orders.PutLogout(user, device, lastLogin)
 }
 
-// Cancel implements apihandlers.Users.
+// Cancel implements agent.Users.
 func (u *Users) Cancel(ctx context.Context, user invitation.User, d *peerwire.KnownDevice, id invitation.ID) error {
 	return u.sayFor(ctx, d, &peerpb.SayForRequest{
 		Device: &peerpb.DeviceName{User: string(user), Device: string(d.Name)}, Conn: d.Conn, CancelId: id[:],

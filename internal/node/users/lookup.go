@@ -12,19 +12,19 @@ import (
 
 	"github.com/ringfleet/ringfleet/actors/homes"
 	"github.com/ringfleet/ringfleet/cluster"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/node/orders"
 	"github.com/ringfleet/ringfleet/internal/node/peers"
 	"github.com/ringfleet/ringfleet/internal/node/replication"
-	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
-	"github.com/ringfleet/ringfleet/internal/rpc"
-	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
-	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
+	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
+	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
+	"github.com/ringfleet/ringfleet/internal/peer/rpc"
+	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
-// Users implements apihandlers.Users, and answers other nodes' queries about users. All fields are required.
+// Users implements agent.Users, and answers other nodes' queries about users. All fields are required.
 type Users struct {
 	Self      string // this node's name
 	Homes     *homes.Host
@@ -73,13 +73,13 @@ func (u *Users) Register() {
 	rpc.Handle(u.Remote, rpc.SeeksCallerHere, u.seeksCallerHere, rpc.ReadOnly)
 }
 
-// Now implements apihandlers.Users.
+// Now implements agent.Users.
 func (u *Users) Now() invitation.Time { return u.Homes.Now() }
 
-// Forgotten implements apihandlers.Users.
+// Forgotten implements agent.Users.
 func (u *Users) Forgotten(id invitation.ID) bool { return u.Outcomes.Forgotten(id) }
 
-// Invitation implements apihandlers.Users.
+// Invitation implements agent.Users.
 func (u *Users) Invitation(ctx context.Context, id invitation.ID) (*peerwire.KnownInvitation, error) {
 	return first(u.knownInvitation(ctx, id))
 }
@@ -99,7 +99,7 @@ const (
 	searchPoll = 20 * time.Millisecond
 )
 
-// Search implements apihandlers.Users. An invitation is on the node that its caller's device is connected to. Search
+// Search implements agent.Users. An invitation is on the node that its caller's device is connected to. Search
 // queries the nodes that have announced the invitation, and the nodes that never announce invitations.
 func (u *Users) Search(ctx context.Context, id invitation.ID) (*peerwire.KnownInvitation, error) {
 	if u.Peers.Alone() {
@@ -145,7 +145,7 @@ func (u *Users) Search(ctx context.Context, id invitation.ID) (*peerwire.KnownIn
 var errMoving = apierror.Unavailable("the caller has connected to another node, which does not have the " +
 	"invitation yet: retry")
 
-// Lost implements apihandlers.Users. It queries the nodes of all callees at once, and only after the loss of a node.
+// Lost implements agent.Users. It queries the nodes of all callees at once, and only after the loss of a node.
 func (u *Users) Lost(
 	ctx context.Context, caller invitation.User, group string, callees []invitation.User,
 ) (*peerwire.Known, error) {
@@ -169,7 +169,7 @@ func (u *Users) Lost(
 	return all, nil
 }
 
-// User implements apihandlers.Users, for a user in this node's part of the directory. It queries the homes of all
+// User implements agent.Users, for a user in this node's part of the directory. It queries the homes of all
 // devices.
 func (u *Users) User(ctx context.Context, user invitation.User) (*peerwire.Known, error) {
 	all, err := u.Agent(ctx, user)
@@ -223,7 +223,7 @@ const (
 	agentMoveTime = time.Minute
 )
 
-// Agent implements apihandlers.Users. The API logs in the device on the node that has the user in its part of the
+// Agent implements agent.Users. The API logs in the device on the node that has the user in its part of the
 // directory, and the device moves with the user. So it is on this node, or on the former owner shortly after a change
 // of members.
 func (u *Users) Agent(ctx context.Context, user invitation.User) (*peerwire.Known, error) {

@@ -6,11 +6,11 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/ringfleet/ringfleet/internal/call"
-	"github.com/ringfleet/ringfleet/internal/rpc"
-	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
+	"github.com/ringfleet/ringfleet/internal/core/call"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/peer/rpc"
+	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )

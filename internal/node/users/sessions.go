@@ -7,8 +7,8 @@ import (
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
-	"github.com/ringfleet/ringfleet/internal/rpc"
-	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
+	"github.com/ringfleet/ringfleet/internal/peer/rpc"
+	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
@@ -22,7 +22,7 @@ const (
 	loadPoll = 10 * time.Millisecond
 )
 
-// EndSession implements apihandlers.Users.
+// EndSession implements agent.Users.
 func (u *Users) EndSession(user invitation.User, session string) (awaitCopy func(context.Context)) {
 	return u.Orders.PutEndedSession(user, session)
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/verify/fleet"
+	"github.com/ringfleet/ringfleet/internal/load/fleet"
 )
 
 // An outage lasts from the kill of a node until the cluster has settled with that node again.

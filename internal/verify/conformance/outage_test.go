@@ -8,8 +8,8 @@ import (
 
 	"github.com/gobwas/ws"
 
+	"github.com/ringfleet/ringfleet/internal/load/fleet"
 	"github.com/ringfleet/ringfleet/internal/verify/conformance/front"
-	"github.com/ringfleet/ringfleet/internal/verify/fleet"
 )
 
 // TestKillExcusesOnlyItsCalls checks which calls may end late, and which may have two kinds of outcome.

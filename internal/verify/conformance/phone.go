@@ -9,9 +9,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/load/fleet"
 	"github.com/ringfleet/ringfleet/internal/verify/conformance/adapter"
 	"github.com/ringfleet/ringfleet/internal/verify/conformance/front"
-	"github.com/ringfleet/ringfleet/internal/verify/fleet"
 )
 
 type (

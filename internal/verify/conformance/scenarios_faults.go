@@ -5,8 +5,8 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"github.com/ringfleet/ringfleet/internal/load/fleet"
 	"github.com/ringfleet/ringfleet/internal/verify/conformance/front"
-	"github.com/ringfleet/ringfleet/internal/verify/fleet"
 )
 
 var faultScenarios = []scenario{

@@ -5,8 +5,8 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/ringfleet/ringfleet/internal/load/pushmock"
 	"github.com/ringfleet/ringfleet/internal/verify/conformance/front"
-	"github.com/ringfleet/ringfleet/internal/verify/pushmock"
 	"github.com/ringfleet/ringfleet/push"
 )
 

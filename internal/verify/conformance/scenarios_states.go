@@ -3,7 +3,7 @@ package conformance
 import (
 	"fmt"
 
-	"github.com/ringfleet/ringfleet/internal/verify/pushmock"
+	"github.com/ringfleet/ringfleet/internal/load/pushmock"
 	"github.com/ringfleet/ringfleet/push"
 )
 

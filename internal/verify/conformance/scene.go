@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/verify/fleet"
+	"github.com/ringfleet/ringfleet/internal/load/fleet"
 )
 
 // A role is the part that the tested SDK plays. The Go SDK plays the others.

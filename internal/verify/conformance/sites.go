@@ -14,8 +14,8 @@ import (
 
 	"github.com/golang-jwt/jwt/v5"
 
-	"github.com/ringfleet/ringfleet/internal/verify/fleet"
-	"github.com/ringfleet/ringfleet/internal/verify/pushmock"
+	"github.com/ringfleet/ringfleet/internal/load/fleet"
+	"github.com/ringfleet/ringfleet/internal/load/pushmock"
 )
 
 // A siteKind says which nodes a scenario needs.

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/judge"
+	"github.com/ringfleet/ringfleet/internal/core/device"
+	"github.com/ringfleet/ringfleet/internal/load/judge"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/device"
 )
 
 // A history has the commands and events of one client, in their order.

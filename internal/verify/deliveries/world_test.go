@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/events"
-	"github.com/ringfleet/ringfleet/internal/node/storage"
-	"github.com/ringfleet/ringfleet/internal/saved"
+	"github.com/ringfleet/ringfleet/internal/core/saved"
+	"github.com/ringfleet/ringfleet/internal/storage"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 	"github.com/ringfleet/ringfleet/invitation"

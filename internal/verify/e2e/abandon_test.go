@@ -16,7 +16,7 @@ import (
 	"github.com/gobwas/ws"
 
 	"github.com/ringfleet/ringfleet"
-	"github.com/ringfleet/ringfleet/gateway"
+	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/sys/osproc"
 	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet"
-	"github.com/ringfleet/ringfleet/gateway"
+	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"

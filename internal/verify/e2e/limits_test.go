@@ -10,10 +10,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ringfleet/ringfleet/gateway"
+	"github.com/ringfleet/ringfleet/internal/core/session"
+	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
 var update = flag.Bool("update", false, "write the table of limits in docs/clients/protocol.md")

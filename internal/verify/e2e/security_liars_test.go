@@ -13,10 +13,10 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
 // liar is a device that sends random requests and reports for any invitation whose id it has seen.

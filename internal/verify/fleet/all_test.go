@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/verify/fleet"
+	"github.com/ringfleet/ringfleet/internal/load/fleet"
 )
 
 // each calls do for all nodes at the same time.

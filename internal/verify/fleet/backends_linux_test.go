@@ -12,7 +12,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/ringfleet/ringfleet/client"
-	"github.com/ringfleet/ringfleet/internal/verify/fleet"
+	"github.com/ringfleet/ringfleet/internal/load/fleet"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/apipb/apipbconnect"

@@ -17,8 +17,8 @@ import (
 	"github.com/gobwas/ws/wsutil"
 
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/load/fleet"
 	"github.com/ringfleet/ringfleet/internal/sys/osproc"
-	"github.com/ringfleet/ringfleet/internal/verify/fleet"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"

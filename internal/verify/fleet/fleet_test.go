@@ -16,8 +16,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/verify/fleet"
-	"github.com/ringfleet/ringfleet/internal/verify/fleet/faultproxy"
+	"github.com/ringfleet/ringfleet/internal/load/faultproxy"
+	"github.com/ringfleet/ringfleet/internal/load/fleet"
 )
 
 // limit is the time limit for each step of these tests.

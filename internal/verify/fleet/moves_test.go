@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/verify/fleet"
-	"github.com/ringfleet/ringfleet/internal/verify/fleet/faultproxy"
+	"github.com/ringfleet/ringfleet/internal/load/faultproxy"
+	"github.com/ringfleet/ringfleet/internal/load/fleet"
 )
 
 // steady starts a constant load, which continues until it is stopped, and waits a while.

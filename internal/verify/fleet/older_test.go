@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/verify/fleet"
+	"github.com/ringfleet/ringfleet/internal/load/fleet"
 )
 
 // addAll starts nodes of a program, and waits until they form a cluster.

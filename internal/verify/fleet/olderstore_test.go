@@ -12,8 +12,8 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/ringfleet/ringfleet/client"
-	"github.com/ringfleet/ringfleet/internal/verify/fleet"
-	"github.com/ringfleet/ringfleet/internal/verify/pushmock"
+	"github.com/ringfleet/ringfleet/internal/load/fleet"
+	"github.com/ringfleet/ringfleet/internal/load/pushmock"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"

@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/load/fleet"
 	"github.com/ringfleet/ringfleet/internal/sys/osproc"
-	"github.com/ringfleet/ringfleet/internal/verify/fleet"
 )
 
 // program is a process that reads commands and writes lines.

@@ -18,8 +18,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/ringfleet/ringfleet/internal/load/fleet"
 	"github.com/ringfleet/ringfleet/internal/sys/osproc"
-	"github.com/ringfleet/ringfleet/internal/verify/fleet"
 )
 
 var (

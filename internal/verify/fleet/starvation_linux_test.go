@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/verify/fleet"
+	"github.com/ringfleet/ringfleet/internal/load/fleet"
 )
 
 var starvedShare = flag.Float64("fleet.starved", 0.2, "the share of the CPU time that they need, for starved nodes")

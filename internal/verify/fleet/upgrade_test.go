@@ -20,7 +20,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/events"
-	"github.com/ringfleet/ringfleet/internal/verify/fleet"
+	"github.com/ringfleet/ringfleet/internal/load/fleet"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"

@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"github.com/ringfleet/ringfleet/events"
-	"github.com/ringfleet/ringfleet/internal/verify/fleet"
+	"github.com/ringfleet/ringfleet/internal/load/fleet"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

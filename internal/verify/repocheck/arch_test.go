@@ -13,7 +13,7 @@ import (
 // command, so that Go's test cache sees every file that a result depends on.
 
 // A rule applies to the files of some packages, except their tests. A package is written as a path from the root of the
-// repository, "./gateway"; the root is "."; "/..." adds the packages below. "std" is the standard library, "others" all
+// repository, "./internal/gateway"; the root is "."; "/..." adds the packages below. "std" is the standard library, "others" all
 // other modules.
 type rule struct {
 	in     []string // the packages that the rule applies to
@@ -33,63 +33,63 @@ const (
 
 // serverSide lists the packages that no client may import.
 var serverSide = []string{
-	".", "./internal/node/...", "./actors/...", "./cluster/...", "./gateway/...", "./invitation/session",
-	"./invitation/home", "./invitation/facts",
+	".", "./internal/node/...", "./actors/...", "./cluster/...", "./internal/gateway/...", "./internal/core/session",
+	"./internal/core/home", "./internal/core/facts",
 	"./messages/peerpb", protoactor, memberlist,
 }
 
 var rules = []rule{
 	{
-		in: []string{"./invitation/...", "./cluster/placement", "./cluster/directory", "./internal/strength"},
+		in: []string{"./invitation/...", "./cluster/placement", "./cluster/directory", "./internal/core/strength"},
 		only: []string{
 			"./invitation/...", "cmp", "crypto/sha256", "encoding/...", "errors", "fmt", "iter", "maps", "math/bits",
-			"slices", "sort", "strconv", "strings", "time", "unicode", "unicode/utf8", "unique", "./internal/ratelimit",
-			"./internal/strength",
+			"slices", "sort", "strconv", "strings", "time", "unicode", "unicode/utf8", "unique", "./internal/sys/ratelimit",
+			"./internal/core/strength",
 		},
 		reason: "the core is pure: the explorer and the simulator can drive the very code that runs in production only " +
 			"while it has no clock, goroutine, lock, socket, actor or generated type",
-		bites: sample{"invitation/home/step.go", "github.com/ringfleet/ringfleet/messages/clientpb"},
+		bites: sample{"internal/core/home/step.go", "github.com/ringfleet/ringfleet/messages/clientpb"},
 	},
 	{
-		in:     []string{"./internal/call/record"},
+		in:     []string{"./internal/core/call/record"},
 		only:   []string{"./invitation", "bytes", "cmp", "encoding/binary", "slices", "strings", "time"},
 		reason: "a record must depend on nothing but the observations",
-		bites:  sample{"internal/call/record/fold.go", "github.com/ringfleet/ringfleet/internal/call/ticket"},
+		bites:  sample{"internal/core/call/record/fold.go", "github.com/ringfleet/ringfleet/internal/core/call/ticket"},
 	},
 	{
-		in: []string{"./internal/call"},
+		in: []string{"./internal/core/call"},
 		only: []string{
-			"./internal/call/record", "./internal/call/ticket", "./invitation", "./invitation/facts", "./invitation/home",
-			"./internal/pseudonym",
+			"./internal/core/call/record", "./internal/core/call/ticket", "./invitation", "./internal/core/facts", "./internal/core/home",
+			"./internal/core/pseudonym",
 			"cmp", "iter", "maps", "slices", "strings", "time",
 		},
 		reason: "the rules of calls must be pure, so that the simulator can run them",
-		bites:  sample{"internal/call/leg.go", "github.com/ringfleet/ringfleet/actors/homes"},
+		bites:  sample{"internal/core/call/leg.go", "github.com/ringfleet/ringfleet/actors/homes"},
 	},
 	{
-		in:     []string{"./internal/call/side"},
-		only:   []string{"./invitation", "./internal/ratelimit", "cmp", "maps", "slices", "time"},
+		in:     []string{"./internal/core/call/side"},
+		only:   []string{"./invitation", "./internal/sys/ratelimit", "cmp", "maps", "slices", "time"},
 		reason: "a device's rules for calls are pure, too, and know the node by the messages of package invitation only",
-		bites:  sample{"internal/call/side/leg.go", "github.com/ringfleet/ringfleet/internal/call"},
+		bites:  sample{"internal/core/call/side/leg.go", "github.com/ringfleet/ringfleet/internal/core/call"},
 	},
 	{
-		in:    []string{"./invitation/device"},
-		never: []string{"./invitation/home", "./invitation/facts", "./invitation/session"},
+		in:    []string{"./internal/core/device"},
+		never: []string{"./internal/core/home", "./internal/core/facts", "./internal/core/session"},
 		reason: "a device and the server know each other by the messages of package invitation only: whatever a device " +
 			"learnt another way, a client in another language could not",
-		bites: sample{"invitation/device/local.go", "github.com/ringfleet/ringfleet/invitation/session"},
+		bites: sample{"internal/core/device/local.go", "github.com/ringfleet/ringfleet/internal/core/session"},
 	},
 	{
-		in:    []string{"./invitation/home", "./invitation/facts"},
-		never: []string{"./invitation/device"},
+		in:    []string{"./internal/core/home", "./internal/core/facts"},
+		never: []string{"./internal/core/device"},
 		reason: "the server's machines believe a device's words, not its insides; a client that is not ours " +
 			"must get the same treatment",
-		bites: sample{"invitation/home/home.go", "github.com/ringfleet/ringfleet/invitation/device"},
+		bites: sample{"internal/core/home/home.go", "github.com/ringfleet/ringfleet/internal/core/device"},
 	},
 	{
 		in: []string{"./actors/homes"},
 		never: []string{
-			memberlist, "./gateway/...", "./cluster", "./cluster/membership", "./cluster/link", "./client/...",
+			memberlist, "./internal/gateway/...", "./cluster", "./cluster/membership", "./cluster/link", "./client/...",
 			"./messages/clientpb", "net", "net/http", ".",
 		},
 		reason: "of the cluster it runs the node's part of the directory, which is as pure as the homes, and sees the " +
@@ -100,7 +100,7 @@ var rules = []rule{
 	{
 		in: []string{"./actors/engine"},
 		never: []string{
-			memberlist, "./gateway/...", "./cluster/...", "./client/...", "./messages/clientpb", "net", "net/http", ".",
+			memberlist, "./internal/gateway/...", "./cluster/...", "./client/...", "./messages/clientpb", "net", "net/http", ".",
 		},
 		reason: "the engine gives any machine its mailbox and its timer, and knows of none",
 		bites:  sample{"actors/engine/system.go", "github.com/hashicorp/memberlist"},
@@ -108,12 +108,12 @@ var rules = []rule{
 	{
 		in: []string{"./cluster/..."},
 		never: []string{
-			"./invitation/session", "./invitation/home", "./invitation/device", "./actors/...", "./gateway/...", "./client/...",
+			"./internal/core/session", "./internal/core/home", "./internal/core/device", "./actors/...", "./internal/gateway/...", "./client/...",
 			"./messages/clientpb", ".",
 		},
 		reason: "the cluster finds the owner of a shard and carries envelopes; of invitations it knows ids and shards, " +
 			"or it could not be tested and reasoned about alone",
-		bites: sample{"cluster/router.go", "github.com/ringfleet/ringfleet/invitation/session"},
+		bites: sample{"cluster/router.go", "github.com/ringfleet/ringfleet/internal/core/session"},
 	},
 	{
 		in:     []string{"./..."},
@@ -123,23 +123,23 @@ var rules = []rule{
 		bites:  sample{"cluster/router.go", "github.com/hashicorp/memberlist"},
 	},
 	{
-		in: []string{"./gateway/..."},
+		in: []string{"./internal/gateway/..."},
 		never: []string{
-			protoactor, memberlist, "./actors/...", "./cluster/...", "./client/...", "./messages/peerpb", "./invitation/home",
-			"./invitation/facts", "./invitation/session", "./invitation/device", ".",
+			protoactor, memberlist, "./actors/...", "./cluster/...", "./client/...", "./messages/peerpb", "./internal/core/home",
+			"./internal/core/facts", "./internal/core/session", "./internal/core/device", ".",
 		},
 		reason: "the gateway turns sockets into calls of its Backend port; it can be tested without an actor, and " +
 			"in-process " +
 			"sessions can do without it",
-		bites: sample{"gateway/conn.go", "github.com/asynkron/protoactor-go/actor"},
+		bites: sample{"internal/gateway/conn.go", "github.com/asynkron/protoactor-go/actor"},
 	},
 	{
 		in: []string{"./events/..."},
 		only: []string{
-			"std", "./events/...", "./internal/web/hook", "./internal/files/textfile",
+			"std", "./events/...", "./internal/sys/web/hook", "./internal/sys/files/textfile",
 			"./invitation",
-			"./internal/replica/outcomes", "./internal/replica", "./internal/saved", "./internal/strength",
-			"./internal/pseudonym",
+			"./internal/peer/replica/outcomes", "./internal/peer/replica", "./internal/core/saved", "./internal/core/strength",
+			"./internal/core/pseudonym",
 			"github.com/prometheus/client_golang/prometheus", "github.com/nats-io/nats.go/...",
 		},
 		reason: "a receiver in Go links this package to verify what it gets; the node gives it what happens, and the " +
@@ -147,10 +147,10 @@ var rules = []rule{
 		bites: sample{"events/stream.go", "github.com/ringfleet/ringfleet/actors/homes"},
 	},
 	{
-		in: []string{"./push", "./internal/push/..."},
+		in: []string{"./push", "./internal/outbound/push/..."},
 		only: []string{
-			"std", "./push", "./internal/push/...", "./invitation", "./internal/files/textfile", "./internal/files/redact",
-			"./internal/files/keys", "./internal/sys/ipaddr",
+			"std", "./push", "./internal/outbound/push/...", "./invitation", "./internal/sys/files/textfile", "./internal/sys/files/redact",
+			"./internal/sys/files/keys", "./internal/sys/ipaddr",
 			"github.com/golang-jwt/jwt/v5", "go.yaml.in/yaml/v3", "golang.org/x/oauth2/...",
 		},
 		reason: "a provider sends one push and returns a verdict; queues, actors and the database belong to the node",
@@ -159,7 +159,7 @@ var rules = []rule{
 	{
 		in: []string{"./client/..."},
 		only: []string{
-			"std", "others", "./client/...", "./invitation", "./invitation/device", "./internal/call/side",
+			"std", "others", "./client/...", "./invitation", "./internal/core/device", "./internal/core/call/side",
 			"./internal/wire", "./internal/wire/envelope", "./messages/clientpb", "./push",
 		},
 		reason: "the SDK stands for every client: what it needs must be in the public protocol",
@@ -169,7 +169,7 @@ var rules = []rule{
 		in:     []string{"./client/...", "./internal/wire"},
 		never:  serverSide,
 		reason: "a program that only rings must not link the server",
-		bites:  sample{"client/client.go", "github.com/ringfleet/ringfleet/gateway"},
+		bites:  sample{"client/client.go", "github.com/ringfleet/ringfleet/internal/gateway"},
 	},
 	{
 		in: []string{"./internal/wire", "./internal/wire/clientjson"},
@@ -178,25 +178,25 @@ var rules = []rule{
 			"./internal/wire/clientjson", "./messages/clientpb",
 		},
 		reason: "the codec is shared by both ends and may not drag one end into the other",
-		bites:  sample{"internal/wire/codec.go", "github.com/ringfleet/ringfleet/invitation/device"},
+		bites:  sample{"internal/wire/codec.go", "github.com/ringfleet/ringfleet/internal/core/device"},
 	},
 	{
 		in: []string{"./loadtest/..."},
 		except: []string{
-			"loadtest/generator/selfhost.go", "internal/verify/fleet/crowd/nodehost/node.go",
-			"internal/verify/fleet/crowd/nodehost/attach.go",
-			"internal/verify/fleet/chaos/owners.go", "store/unsent.go",
+			"loadtest/internal/generator/selfhost.go", "loadtest/internal/crowd/nodehost/node.go",
+			"loadtest/internal/crowd/nodehost/attach.go",
+			"loadtest/internal/chaos/owners.go", "store/unsent.go",
 		},
 		never: serverSide,
 		reason: "the load generator sees what a client sees, so it cannot cheat; only the files behind --self-host and " +
 			"crowd start a node, and the chaos run computes the users' owners only to deny excuses; it also opens the " +
 			"store, which keeps unsent events in the nodes' format",
-		bites: sample{"loadtest/generator/run.go", "github.com/ringfleet/ringfleet"},
+		bites: sample{"loadtest/internal/generator/run.go", "github.com/ringfleet/ringfleet"},
 	},
 	{
-		in: []string{"./internal/verify/sim/...", "./internal/judge"},
+		in: []string{"./internal/verify/sim/...", "./internal/load/judge"},
 		never: []string{
-			"./actors/...", "./gateway/...", "./client/...", "net", "net/http", "os/exec", protoactor, memberlist, ".",
+			"./actors/...", "./internal/gateway/...", "./client/...", "net", "net/http", "os/exec", protoactor, memberlist, ".",
 		},
 		reason: "the explorer and the simulator decide everything that happens in their worlds, so that a run can be " +
 			"repeated; no goroutine or socket may decide with them",
@@ -218,24 +218,24 @@ var rules = []rule{
 		bites:  sample{"messages/clientpb/more.go", "github.com/ringfleet/ringfleet/invitation"},
 	},
 	{
-		in:     []string{"./internal/apiserver"},
-		never:  []string{"./gateway", "./cluster/membership", "./cluster/link", "./internal/node/...", "."},
+		in:     []string{"./internal/api/apiserver"},
+		never:  []string{"./internal/gateway", "./cluster/membership", "./cluster/link", "./internal/node/...", "."},
 		reason: "the API decides who may ask, and leaves to its Backend where the answer is; it can be tested without a node",
-		bites:  sample{"internal/apiserver/server.go", "github.com/ringfleet/ringfleet"},
+		bites:  sample{"internal/api/apiserver/server.go", "github.com/ringfleet/ringfleet"},
 	},
 	{
 		in:     []string{"./internal/node/..."},
 		except: []string{"./internal/node"},
-		never:  []string{"./internal/apiserver/...", "./internal/node"},
+		never:  []string{"./internal/api/apiserver/...", "./internal/node"},
 		reason: "the parts of a node register their handlers with package rpc, and know neither who serves the API nor " +
 			"who connects them",
-		bites: sample{"internal/node/donotdisturb/users.go", "github.com/ringfleet/ringfleet/internal/apiserver"},
+		bites: sample{"internal/node/donotdisturb/users.go", "github.com/ringfleet/ringfleet/internal/api/apiserver"},
 	},
 	{
-		in:     []string{"./internal/rpc/..."},
-		never:  []string{"./internal/apiserver/...", "./internal/node/...", "./actors/...", "./gateway/...", "./client/..."},
+		in:     []string{"./internal/peer/rpc/..."},
+		never:  []string{"./internal/api/apiserver/...", "./internal/node/...", "./actors/...", "./internal/gateway/...", "./client/..."},
 		reason: "package rpc carries requests between nodes, and knows neither their senders nor their handlers",
-		bites:  sample{"internal/rpc/nodes.go", "github.com/ringfleet/ringfleet/internal/node/users"},
+		bites:  sample{"internal/peer/rpc/nodes.go", "github.com/ringfleet/ringfleet/internal/node/users"},
 	},
 	{
 		in: []string{"./..."},
@@ -250,7 +250,7 @@ var rules = []rule{
 	{
 		in: []string{"./..."},
 		except: []string{
-			"./relay", "./internal/relayprobe", "./internal/command/...", "./cmd/...", "./internal/verify/...", "./loadtest",
+			"./relay", "./internal/command/relayprobe", "./internal/command/...", "./cmd/...", "./internal/verify/...", "./loadtest",
 		},
 		never:  []string{"github.com/pion/..."},
 		reason: "a program that embeds a node links the TURN library only if it imports package relay",
@@ -259,7 +259,7 @@ var rules = []rule{
 	{
 		in: []string{"./..."},
 		except: []string{
-			"./internal/web/acme", "./internal/command/...", "./cmd/node", "./cmd/ringfleet", "./internal/verify/...",
+			"./internal/command/acme", "./internal/command/...", "./cmd/node", "./cmd/ringfleet", "./internal/verify/...",
 			"./loadtest",
 		},
 		never:  []string{"github.com/caddyserver/...", "go.uber.org/zap/..."},
@@ -273,7 +273,7 @@ var rules = []rule{
 			"./messages/apipb", "./ice", "./store", "./store/sqlite",
 		},
 		reason: "an example shows an embedder what an embedder can import",
-		bites:  sample{"examples/embed/main.go", "github.com/ringfleet/ringfleet/gateway"},
+		bites:  sample{"examples/embed/main.go", "github.com/ringfleet/ringfleet/internal/gateway"},
 	},
 	{
 		in:     []string{".", "./cmd/..."},
@@ -288,7 +288,7 @@ var rules = []rule{
 		except: []string{"./internal/verify/...", "./loadtest", "./sdk/conformance"},
 		never:  []string{"./internal/verify/..."},
 		reason: "internal/verify has the test rigs; the node, the commands and the SDKs ship without them",
-		bites:  sample{"cmd/node/main.go", "github.com/ringfleet/ringfleet/internal/verify/fleet"},
+		bites:  sample{"cmd/node/main.go", "github.com/ringfleet/ringfleet/internal/load/fleet"},
 	},
 }
 
@@ -421,7 +421,7 @@ func matches(pattern, path string) bool {
 }
 
 // pure lists the packages that [TestPure] checks.
-var pure = []string{"./invitation/...", "./internal/call/...", "./cluster/placement", "./cluster/directory"}
+var pure = []string{"./invitation/...", "./internal/core/call/...", "./cluster/placement", "./cluster/directory"}
 
 // timeWords are the names in package time that do not read the clock.
 var timeWords = []string{

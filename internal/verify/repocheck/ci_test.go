@@ -34,7 +34,7 @@ func TestChangesSelectTheirSections(t *testing.T) {
 		{"node.go", "race compat", "phones all"},
 		{"messages/proto/ringfleet/peer/v1/peer.proto", "generated compat", "phones"},
 		{"messages/proto/ringfleet/client/v1/client.proto", "generated js swift objc kotlin dart phones", "all"},
-		{"gateway/login.go", "race phones", "all"},
+		{"internal/gateway/login.go", "race phones", "all"},
 		{"sdk/kotlin/core/pom.xml", "kotlin phones", "swift race compat"},
 		{"sdk/js/src/index.ts", "js js-node browser site compat", "race phones"},
 		{"go.mod", "all", ""},

@@ -4,9 +4,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/device"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/device"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // pairScript is a call that rings. The caller is on n0. Her owner is n3, and the callee's owner is n4.

@@ -3,8 +3,8 @@ package sim
 import (
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // setBusy makes the user busy for a time, on this phone. A time of 0 clears the busy state.

@@ -3,11 +3,11 @@ package sim
 import (
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/pace"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/core/pace"
 	"github.com/ringfleet/ringfleet/internal/verify/sim/host"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
-	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
 // This file bounds the messages that a node handles in a second, and connects such a node to package pace.

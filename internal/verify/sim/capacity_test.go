@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	legs "github.com/ringfleet/ringfleet/internal/call"
+	legs "github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"unsafe"
 
-	"github.com/ringfleet/ringfleet/invitation/facts"
-	"github.com/ringfleet/ringfleet/invitation/home"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/home"
 )
 
 // TestCopied shows that what happens to a copy leaves the original as it was, and that the explorer tells the two

@@ -1,8 +1,8 @@
 package sim
 
 import (
+	"github.com/ringfleet/ringfleet/internal/core/device"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/device"
 )
 
 // crossing is two calls that two phones make to each other at the same moment. The apps join them as package client

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/device"
 	"github.com/ringfleet/ringfleet/internal/verify/sim/phone"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/device"
 )
 
 // dealing is a call between the liar and an honest user. The liar may make the call fail. But neither the honest phones

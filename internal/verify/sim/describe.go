@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"strings"
 
-	legs "github.com/ringfleet/ringfleet/internal/call"
+	legs "github.com/ringfleet/ringfleet/internal/core/call"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // describe returns a message as a line of the trace.

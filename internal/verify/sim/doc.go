@@ -1,5 +1,5 @@
 // Package sim simulates clusters of homes (docs/contributors/adr/0015-homes.md): nodes with the state machines of
-// invitation/home and cluster/directory, phones that connect to them, and the messages and faults between them.
+// internal/core/home and cluster/directory, phones that connect to them, and the messages and faults between them.
 // Everything is drawn from one seed, so that a run can be repeated.
 //
 // Package host runs the machines of one node, and package phone is the app on a device. Package play uses the same

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/strength"
+	"github.com/ringfleet/ringfleet/internal/core/device"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/strength"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/device"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // The checks of causes.go. Each check is called at the moment of a failure, with the failure's call and phone. It

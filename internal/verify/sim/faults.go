@@ -3,7 +3,7 @@ package sim
 import (
 	"time"
 
-	"github.com/ringfleet/ringfleet/invitation/home"
+	"github.com/ringfleet/ringfleet/internal/core/home"
 )
 
 // kill kills a node's process, and starts it again after a time.

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // lateOffer: bob changes networks while alice calls him. While an offer is on its way to his new home, she cancels, and

@@ -3,8 +3,8 @@ package sim
 import (
 	"slices"
 
+	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // history records the messages and connections of a world, so that the causes of its failures can be checked. All its

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/device"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/device"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // loseOnce returns a world's mutant that loses the first message that matches the predicate.

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	legs "github.com/ringfleet/ringfleet/internal/call"
+	legs "github.com/ringfleet/ringfleet/internal/core/call"
 )
 
 // This file has the scripted scenes in which the wall clocks of nodes are far apart.

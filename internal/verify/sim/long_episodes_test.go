@@ -3,7 +3,7 @@ package sim
 import (
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
 )
 
 // An act is something that happens to a call. It needs both apps to be at least of a kind.

@@ -4,7 +4,7 @@ import (
 	"io"
 	"testing"
 
-	legs "github.com/ringfleet/ringfleet/internal/call"
+	legs "github.com/ringfleet/ringfleet/internal/core/call"
 )
 
 // Nodes of earlier releases neither send observations nor pass them on. The records must be right all the same.

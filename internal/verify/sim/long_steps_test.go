@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	legs "github.com/ringfleet/ringfleet/internal/call"
+	legs "github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/home"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
 // TestMove: a phone that is sent to another node rings for a call that comes while it is moving. A phone that knows of

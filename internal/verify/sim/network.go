@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringfleet/ringfleet/invitation/facts"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
 )
 
 // SendToNode sends a message to another node, or to another machine of this one.

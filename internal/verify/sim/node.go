@@ -4,11 +4,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/internal/verify/sim/host"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
-	"github.com/ringfleet/ringfleet/invitation/home"
-	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
 // node is a process with its machines. It serves these machines as [host.Environment] and [host.Observer].

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/device"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/device"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // TestWorkAfterLoss: a node with 60 callers, and possibly their callees, is lost. One side's phone reconnects at once,

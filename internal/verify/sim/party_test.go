@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
-	legs "github.com/ringfleet/ringfleet/internal/call"
-	"github.com/ringfleet/ringfleet/internal/call/side"
+	legs "github.com/ringfleet/ringfleet/internal/core/call"
+	"github.com/ringfleet/ringfleet/internal/core/call/side"
+	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
 // TestGroupCalls runs worlds with one group call.

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // TestManyDevicesRing: devices of the callee that ring and log out do not make the invitation grow without a bound.

@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/device"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/home"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/device"
-	"github.com/ringfleet/ringfleet/invitation/facts"
-	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
 // TestCausesArePublished: a cause excuses a failure only if the manual lists it.

@@ -2,7 +2,7 @@ package sim
 
 import (
 	"github.com/ringfleet/ringfleet/cluster"
-	"github.com/ringfleet/ringfleet/invitation/home"
+	"github.com/ringfleet/ringfleet/internal/core/home"
 )
 
 // relays finds the path of a message between two nodes that are cut off from each other. It sends an empty envelope

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/call/side"
-	"github.com/ringfleet/ringfleet/invitation/facts"
+	"github.com/ringfleet/ringfleet/internal/core/call/side"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
 )
 
 const (

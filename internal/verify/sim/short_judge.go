@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
-	legs "github.com/ringfleet/ringfleet/internal/call"
-	"github.com/ringfleet/ringfleet/internal/call/side"
+	legs "github.com/ringfleet/ringfleet/internal/core/call"
+	"github.com/ringfleet/ringfleet/internal/core/call/side"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // This file checks what apps and the back end receive against the promises of docs/apps/calls.md. short_audit.go checks

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/ringfleet/ringfleet/internal/call/side"
+	"github.com/ringfleet/ringfleet/internal/core/call/side"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/device"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/device"
 )
 
 // TestCallThatIsAcceptedAfterTheLoginsHaveEndedHasItsEvent: bob accepts and loses his connection. Alice logs in on

@@ -4,10 +4,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/strength"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/core/strength"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
-	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
 // This file models the replicated table of outcomes (docs/contributors/adr/0017-replication.md), and the questions of

@@ -3,9 +3,9 @@ package sim
 import (
 	"time"
 
-	legs "github.com/ringfleet/ringfleet/internal/call"
-	"github.com/ringfleet/ringfleet/internal/lease"
-	"github.com/ringfleet/ringfleet/invitation/facts"
+	legs "github.com/ringfleet/ringfleet/internal/core/call"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/lease"
 )
 
 // silenceReported is the silence of a connection after which the gateway tells the home.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/call/side"
+	"github.com/ringfleet/ringfleet/internal/core/call/side"
 	"github.com/ringfleet/ringfleet/internal/verify/sim/phone"
 	"github.com/ringfleet/ringfleet/invitation"
 )

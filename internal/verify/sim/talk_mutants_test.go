@@ -3,11 +3,11 @@ package sim
 import (
 	"time"
 
-	legs "github.com/ringfleet/ringfleet/internal/call"
-	"github.com/ringfleet/ringfleet/internal/call/side"
-	"github.com/ringfleet/ringfleet/internal/lease"
+	legs "github.com/ringfleet/ringfleet/internal/core/call"
+	"github.com/ringfleet/ringfleet/internal/core/call/side"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/lease"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // callMutants each remove one rule of calls (docs/contributors/adr/0018-calls.md, docs/contributors/adr/0020-seats.md
@@ -116,7 +116,7 @@ var callMutants = []callMutant{
 		},
 	}},
 
-	// The rules of long calls and of groups. The files are in internal/call.
+	// The rules of long calls and of groups. The files are in internal/core/call.
 	{
 		"a seat that is heard is not lost", longCalls, 11, Broken,
 		edit{"absence.go", `case l.mayStillTalk(p):`, `case false:`},

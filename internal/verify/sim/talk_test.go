@@ -30,11 +30,11 @@ func (c Mutant) run(m *callMutant, seed uint64) Result { return m.world(seed, c,
 
 func (c TalkMutant) run(m *callMutant, seed uint64) Result { return Mutant{Talk: c}.run(m, seed) }
 
-// An edit is an [edits.Edit] of a file in internal/call.
+// An edit is an [edits.Edit] of a file in internal/core/call.
 type edit struct{ file, old, new string }
 
 func (e edit) inSource() edits.Edit {
-	return edits.Edit{File: filepath.Join("../../call", e.file), Old: e.old, New: e.new}
+	return edits.Edit{File: filepath.Join("../../core/call", e.file), Old: e.old, New: e.new}
 }
 
 func (edit) run(m *callMutant, seed uint64) Result {

@@ -3,13 +3,13 @@ package sim
 import (
 	"time"
 
-	legs "github.com/ringfleet/ringfleet/internal/call"
-	"github.com/ringfleet/ringfleet/internal/call/side"
-	"github.com/ringfleet/ringfleet/internal/call/ticket"
-	"github.com/ringfleet/ringfleet/internal/lease"
+	legs "github.com/ringfleet/ringfleet/internal/core/call"
+	"github.com/ringfleet/ringfleet/internal/core/call/side"
+	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/lease"
+	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
-	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
 // The files talk_*.go add what follows the accept: legs, messages, media, joins, groups, hang-ups and busy

@@ -3,9 +3,9 @@ package sim
 import (
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/home"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
-	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
 // arrival is a message or event in flight. Machines and phones send only data, which the explorer can copy and compare.

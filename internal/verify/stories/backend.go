@@ -12,8 +12,8 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/outbound/permission"
 	"github.com/ringfleet/ringfleet/internal/verify/stories/judge"
-	"github.com/ringfleet/ringfleet/permission"
 )
 
 // This file connects the nodes to the back end, and is its webhook. The back end reads JSON by the names in the manual.

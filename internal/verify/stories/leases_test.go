@@ -30,7 +30,7 @@ var leaseRules = []leaseRule{
 			300s zoe holds`,
 		result: func(c *judge.Chronicle) string { return secondsOfMs(c.Kept("call_ended", c.Calls()[0])[0].TalkMs) },
 		want:   "122 s", // until her last pong
-		edit:   edits.Edit{File: root + "gateway/timeouts.go", Old: `ok && silent`, New: `ok && false`},
+		edit:   edits.Edit{File: root + "internal/gateway/timeouts.go", Old: `ok && silent`, New: `ok && false`},
 	},
 	{
 		name: "a dead node loses its lease",
@@ -44,7 +44,7 @@ var leaseRules = []leaseRule{
 			300s zoe holds`,
 		result: func(c *judge.Chronicle) string { return c.Rings[1].Result },
 		want:   "undelivered",
-		edit:   edits.Edit{File: root + "internal/lease/hold.go", Old: `return h.current.at`, New: `return t.config.Now()`},
+		edit:   edits.Edit{File: root + "internal/core/lease/hold.go", Old: `return h.current.at`, New: `return t.config.Now()`},
 	},
 	{
 		name: "a home says when it stops",
@@ -61,7 +61,7 @@ var leaseRules = []leaseRule{
 		result: func(c *judge.Chronicle) string { return c.Kept("call_ended", c.Calls()[0])[0].Reason },
 		want:   "LOST",
 		edit: edits.Edit{
-			File: root + "internal/call/leg.go",
+			File: root + "internal/core/call/leg.go",
 			Old:  `case l.home.session.Left:`,
 			New:  `case l.home.session.Left: l.rest = rest{}; l.fire(onDropped); case false:`,
 		},

@@ -23,11 +23,11 @@ const root = "../../../"
 
 var mutants = []mutant{
 	{"the ring of a transfer ends when the desk leaves", 1, judge.RingLasts, edits.Edit{
-		File: root + "internal/call/group_rings.go",
+		File: root + "internal/core/call/group_rings.go",
 		Old:  ` && !g.transfer`,
 	}},
 	{"a time limit is lost at a move", 6, judge.Obeyed, edits.Edit{
-		File: root + "internal/call/join.go",
+		File: root + "internal/core/call/join.go",
 		Old:  `= permitted, matched`,
 		New:  `= permitted, matched; l.limit.MaxTalk = 0`,
 	}},
@@ -37,12 +37,12 @@ var mutants = []mutant{
 		New:  `n.backlog.Remove(ctx, delivered[:0])`,
 	}},
 	{"a gap in the media counts", 9, judge.MediaTime, edits.Edit{
-		File: root + "internal/call/record/media.go",
+		File: root + "internal/core/call/record/media.go",
 		Old:  `case !mark.Connected:`,
 		New:  `case !mark.Connected && i+1 == len(marks):`,
 	}},
 	{"a hold keeps no call alive", 70, judge.NoMedia, edits.Edit{
-		File: root + "internal/call/no_media.go",
+		File: root + "internal/core/call/no_media.go",
 		Old:  ` && !o.Hold`,
 	}},
 	{"ended_by is swapped", 1, judge.CallEnded, edits.Edit{

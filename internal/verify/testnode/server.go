@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/ringfleet/ringfleet"
-	"github.com/ringfleet/ringfleet/gateway"
+	"github.com/ringfleet/ringfleet/internal/gateway"
 )
 
 // Server serves a node's WebSockets over connections in memory. A synctest bubble needs that, because its clock does

@@ -1,5 +1,5 @@
 // Command vectors writes sdk/conformance/machines.json: every step that the device machines of package
-// [github.com/ringfleet/ringfleet/invitation/device] can take, from every state that they can reach. The tests of the
+// [github.com/ringfleet/ringfleet/internal/core/device] can take, from every state that they can reach. The tests of the
 // other SDKs replay these steps, so that all languages behave the same. Run it with `go generate
 // ./internal/verify/vectors`. A test fails if the file is out of date.
 package main

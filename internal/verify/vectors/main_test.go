@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ringfleet/ringfleet/invitation/device"
+	"github.com/ringfleet/ringfleet/internal/core/device"
 )
 
 // TestVectorsAreCurrent compares the committed file with what would be written.

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringfleet/ringfleet/internal/files/textfile"
+	"github.com/ringfleet/ringfleet/internal/sys/files/textfile"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

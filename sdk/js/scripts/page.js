@@ -7,7 +7,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 
-const file = fileURLToPath(new URL("../../../internal/web/pages/phones/ringfleet.js", import.meta.url));
+const file = fileURLToPath(new URL("../../../internal/node/pages/phones/ringfleet.js", import.meta.url));
 
 const { outputFiles } = await build({
   stdin: {
@@ -27,7 +27,7 @@ if (!process.argv.includes("--check")) {
   writeFileSync(file, text);
 } else if (readFileSync(file, "utf8") !== text) {
   console.error(
-    "internal/web/pages/phones/ringfleet.js is not current: run `npm run page` in sdk/js/, and commit what it changes",
+    "internal/node/pages/phones/ringfleet.js is not current: run `npm run page` in sdk/js/, and commit what it changes",
   );
   process.exitCode = 1;
 }

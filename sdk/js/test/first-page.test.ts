@@ -11,7 +11,7 @@ const page = pagesOf("docs/apps/web-element.md")[0]!;
 
 test("the README, the manual and the demo page show the same first page", () => {
   for (const file of ["README.md", "docs/apps/javascript.md"]) assert.deepEqual(pagesOf(file), [page], file);
-  const shown = /<pre>(.*)<\/pre>/s.exec(read("internal/web/pages/phones/index.html"))![1]!;
+  const shown = /<pre>(.*)<\/pre>/s.exec(read("internal/node/pages/phones/index.html"))![1]!;
   assert.equal(shown.replaceAll("&lt;", "<").replaceAll("&gt;", ">"), page);
 });
 

@@ -15,8 +15,8 @@ import (
 	"github.com/gobwas/ws/wsutil"
 
 	"github.com/ringfleet/ringfleet"
-	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/internal/command/nodecmd"
+	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/internal/wire/envelope"
 	"github.com/ringfleet/ringfleet/invitation"

@@ -12,12 +12,12 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/cluster/directory"
-	"github.com/ringfleet/ringfleet/internal/call"
-	"github.com/ringfleet/ringfleet/internal/lease"
+	"github.com/ringfleet/ringfleet/internal/core/call"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/core/lease"
+	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
-	"github.com/ringfleet/ringfleet/invitation/home"
-	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
 // Environment is the clock of a node, and carries the node's messages. It must queue each message, because a node

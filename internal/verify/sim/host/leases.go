@@ -2,10 +2,10 @@ package host
 
 import (
 	"github.com/ringfleet/ringfleet/cluster/directory"
-	"github.com/ringfleet/ringfleet/internal/call"
-	"github.com/ringfleet/ringfleet/internal/lease"
+	"github.com/ringfleet/ringfleet/internal/core/call"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/lease"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // UseLeases sets Leases. The caller fills in FirstTerm, Send, Enqueue and After, and passes each view's members to the

@@ -1,5 +1,5 @@
 // Package phone is a client without sockets, clocks or goroutines, for the explorer, the simulator and the scenarios.
-// It models one device with its invitations. It runs the same state machines as package client (invitation/device) and
+// It models one device with its invitations. It runs the same state machines as package client (internal/core/device) and
 // does the rest of a client's work: it sends requests, repeats those that are unanswered, sends reports, repeats them
 // when it reconnects, and remembers the final reports on settled invitations.
 //
@@ -9,9 +9,9 @@ package phone
 import (
 	"slices"
 
-	"github.com/ringfleet/ringfleet/internal/judge"
+	"github.com/ringfleet/ringfleet/internal/core/device"
+	"github.com/ringfleet/ringfleet/internal/load/judge"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/device"
 )
 
 // Remembered is how many settled invitations a phone remembers.

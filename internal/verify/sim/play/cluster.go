@@ -8,11 +8,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/internal/verify/sim/host"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
-	"github.com/ringfleet/ringfleet/invitation/home"
-	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
 // Cluster has one node for each user, with the homes of the user's devices and the invitations that they send. One more

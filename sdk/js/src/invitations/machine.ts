@@ -1,6 +1,6 @@
 /**
  * One invitation on one device: the state machine that decides what the device reports, and so what both sides agree
- * on. It behaves exactly like the Go package invitation/device. test/machine.test.ts replays every step of that
+ * on. It behaves exactly like the Go package internal/core/device. test/machine.test.ts replays every step of that
  * package.
  *
  * The functions change only the machine. They do not throw: a call that breaks a rule returns the name of its error and

@@ -27,7 +27,7 @@ final class Step {
 
 /// One invitation on one device. It decides what the device reports, and therefore what both sides agree on.
 ///
-/// A machine has no clock and no socket. It takes the same steps as the Go package invitation/device, and a test
+/// A machine has no clock and no socket. It takes the same steps as the Go package internal/core/device, and a test
 /// replays all of them.
 sealed class Machine {
   /// Empty until the node has answered the Send.

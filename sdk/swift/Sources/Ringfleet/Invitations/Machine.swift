@@ -59,7 +59,7 @@ extension Update {
 
 /// One invitation on one device. It decides what the device reports, and so what both sides agree on: a caller's
 /// device confirms one accept or asks to cancel, never both, and a callee's device reports "accepted" or "failed",
-/// never both. The tests replay every step of the Go package invitation/device.
+/// never both. The tests replay every step of the Go package internal/core/device.
 struct Machine: Equatable {
     /// What the client must do after a step.
     struct Output {

@@ -25,7 +25,7 @@ internal data class Output(
 /**
  * One invitation on one device. The machine decides what the device reports, and therefore what both sides agree on
  * (docs/clients/protocol.md, "Views and reports"). It has no clock and no connection. `MachineTest` compares each of
- * its steps with the Go package invitation/device.
+ * its steps with the Go package internal/core/device.
  */
 internal data class Machine(
     val isCaller: Boolean,

@@ -1,0 +1,126 @@
+package agent
+
+import (
+	"context"
+	"time"
+
+	homecall "github.com/ringfleet/ringfleet/internal/core/call"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/messages/peerpb"
+)
+
+// heldRing is a member's copy of a ring that no agent has. The member repeats its reminder until the ring is resumed
+// or released, so a method that cannot act yet simply returns.
+type heldRing struct {
+	config  *Config
+	agents  *agents
+	record  *Record
+	terms   *invitation.Terms
+	members []invitation.User // the first has sent the reminder
+	left    time.Duration     // until the deadline; not positive: it has passed
+	cancel  bool
+}
+
+func (h *Handlers) newHeldRing(r *Record, m *peerpb.RingReminder) *heldRing {
+	held := &heldRing{config: &h.config, agents: &h.agents, record: r, terms: r.ringTerms(), cancel: m.GetCancel()}
+	held.left = time.Duration(max(m.GetRingMs(), 1))*time.Millisecond - r.overtime()
+	for _, member := range m.GetMembers() {
+		held.members = append(held.members, invitation.User(member))
+	}
+	return held
+}
+
+// recover continues a ring that all nodes have lost. While the history is unavailable, it continues only a ring that a
+// device still shows, because the back end may have stopped any other.
+func (r *heldRing) recover(ctx context.Context) error {
+	how := r.terms.Adds.For
+	returns, expired := how.Returns && !r.cancel, r.left <= 0
+	state, why, err := r.config.Recorded(ctx, r.terms.ID)
+	mayRingAnew := err == nil
+	switch {
+	case state.Terminal() && returns && nobodyTook(state, why):
+		return r.giveBack(ctx, returnReason(state, why))
+	case state.Terminal():
+		return r.release(ctx, state)
+	case isReturn(how) && mayRingAnew: // also after the deadline, so that the adder at least has a missed call
+		r.resume()
+		return nil
+	case returns && expired && mayRingAnew, returns && r.adderShowsReturn(ctx):
+		return r.giveBack(ctx, invitation.ReturnUnreachable)
+	case expired && r.cancel:
+		return r.release(ctx, invitation.LocalFailure)
+	case expired:
+		return err
+	case mayRingAnew: // a locked phone shows the ring without a connection
+		r.resume()
+		return nil
+	}
+	return r.resumeIfShown(ctx)
+}
+
+func (r *heldRing) resumeIfShown(ctx context.Context) error {
+	seeks, err := r.config.Users.SeeksCaller(ctx, r.terms.Callee, r.terms.ID)
+	if seeks {
+		r.resume()
+	}
+	return err
+}
+
+// adderShowsReturn reports whether a transfer has returned while the member was offline, and that return still rings.
+func (r *heldRing) adderShowsReturn(ctx context.Context) bool {
+	for _, member := range mayWait(r.terms, r.members) {
+		if seeks, _ := r.config.Users.SeeksCaller(ctx, r.terms.Caller, returnID(r.terms, member)); seeks {
+			return true
+		}
+	}
+	return false
+}
+
+// giveBack begins the return of a transfer, unless the history has that return already.
+func (r *heldRing) giveBack(ctx context.Context, why invitation.ReturnReason) error {
+	waiting := mayWait(r.terms, r.members)
+	for _, member := range waiting {
+		state, _, err := r.config.Recorded(ctx, returnID(r.terms, member))
+		if err != nil && !r.adderShowsReturn(ctx) {
+			return err
+		}
+		if state.Terminal() {
+			return r.release(ctx, state)
+		}
+	}
+	if _, err := r.agents.beginReturn(ctx, waiting, r.terms, r.record.call.Content, "", why); mayPass(err) {
+		return nil
+	}
+	return r.release(ctx, invitation.LocalFailure)
+}
+
+// release ends the member's wait. After an accept the member still waits for the guest to arrive.
+func (r *heldRing) release(ctx context.Context, outcome invitation.LocalState) error {
+	var wait time.Duration
+	if outcome == invitation.LocalAcceptedByRemote {
+		wait = guestLease
+	}
+	_, err := r.config.Users.ExpectGuest(ctx, r.members[0], r.terms, wait, homecall.Ring{})
+	return err
+}
+
+// resume puts the copy into the table of records, from where an agent resumes it.
+func (r *heldRing) resume() {
+	a, record := r.agents, r.record
+	saved := &record.call.Invitations[0]
+	saved.Remaining = max(r.left, time.Millisecond)
+	if isReturn(r.terms.Adds.For) && saved.State == invitation.LocalSentToRemote {
+		saved.Remaining = max(r.left, returnTime) // the outage has used up the time to reach the adder
+	}
+	if r.cancel {
+		saved.Cancel = invitation.CallerCanceled
+	}
+	record.claim = a.nextClaim(nil)
+	record.claim.epoch = 0 // the original record wins, if a node still has it
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.records.get(record.key) == nil {
+		a.records.put(record, time.Time{})
+		a.records.mark(record.key.caller)
+	}
+}

@@ -1,0 +1,140 @@
+package call
+
+import (
+	"slices"
+
+	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// A leg that is new to its home knows only the members in its ticket. They may all have left since, after they had
+// added others. Then no home answers the leg, and only the claim shows that the call goes on. A leg of a group asks for
+// the claim. A leg of a call of two gets it when its end passes the directory.
+//
+// The claim also shows that the call is over, if all members were lost and their homes have forgotten it.
+//
+// The leg needs no wait for the answer, because a home that has heard nobody delays its events by eventDelay.
+//
+// Two such legs that have both ended learn nothing from each other, and the claim may be from homes that are lost. So
+// they withhold the event of the call's end until that claim would have expired, and ask again.
+
+// askForNews asks for the claim once, if the leg has heard no other home. The question must precede the leg's own
+// claim, which replaces the roster in the directory.
+func (l *leg) askForNews(s *Step) {
+	g := l.group
+	if !g.arrived || g.claiming.askedAt != 0 || l.anyPeer((*peer).heard) {
+		return
+	}
+	g.claiming.askedAt = s.Now
+	l.askForClaim(s)
+}
+
+func (l *leg) askForClaim(s *Step) {
+	l.sendToFirstUsers(s, &Claim{Group: &ticket.Group{Charter: l.group.Charter}})
+}
+
+// noteRosterFrom handles the roster of another home, which is normally newer than the claim. If both legs came to their
+// homes with their ends, that roster is only from a ticket. The leg then plans its second question.
+func (l *leg) noteRosterFrom(now Time, p *peer, in *Sync) {
+	c := &l.group.claiming
+	senderCameEnded := in.End != nil && in.Own.Source == Guessed
+	switch {
+	case !l.lacksMembers:
+	case !l.cameEnded() || !senderCameEnded:
+		l.forgetNews(now)
+	case c.askAgainAt == 0 && !c.askedAgain:
+		c.askAgainAt = now.Add(claimTime)
+		if !l.before(p) { // so that only one of the two homes emits the event
+			c.askAgainAt = c.askAgainAt.Add(eventDelay)
+		}
+	}
+}
+
+// forgetNews lets the leg's own roster decide again whether the call is over.
+func (l *leg) forgetNews(now Time) {
+	l.lacksMembers = false
+	if c := &l.group.claiming; c.askAgainAt != 0 {
+		c.askAgainAt, c.releasedAt = 0, now
+	}
+}
+
+// withholdsEndUntil returns until when the leg withholds the event of the call's end, or has withheld it; 0: never.
+func (l *leg) withholdsEndUntil() Time {
+	if l.group == nil {
+		return 0
+	}
+	c := &l.group.claiming
+	return max(after(c.askAgainAt, matchTime), c.releasedAt)
+}
+
+// askAgain asks for the claim a second time. Without an answer nobody has renewed or closed it, so the call is over.
+func (l *leg) askAgain(s *Step) {
+	switch c := &l.group.claiming; {
+	case !s.reached(c.askAgainAt):
+	case !c.askedAgain:
+		c.askAgainAt, c.askedAgain = s.Now, true
+		l.askForClaim(s)
+	case s.reached(l.withholdsEndUntil()):
+		l.forgetNews(s.Now)
+	}
+}
+
+// noteSecondAnswer leaves the event of the call's end to the homes that have renewed or closed the claim.
+func (c *claiming) noteSecondAnswer() {
+	if c.askedAgain {
+		c.askAgainAt = 0
+	}
+}
+
+// noteNews notes whether a claim seats a user whom this leg does not expect in the call. The leg does not merge the
+// claim's roster, because the age of its times is unknown.
+func (l *leg) noteNews(c *Claim) {
+	unexpected := func(m ticket.Member) bool {
+		if m.Status != ticket.Seated || m.User == l.user() {
+			return false
+		}
+		p := l.member(m.User)
+		return p == nil || !p.seatKept()
+	}
+	if !l.anyPeer((*peer).heard) && slices.ContainsFunc(c.Group.Members, unexpected) {
+		l.lacksMembers = true
+	}
+}
+
+// noteClosed notes an answer that a home has reported the end of the call.
+func (l *leg) noteClosed(c *Claim) {
+	isAnswer := l.group.claiming.askedAt != 0 && len(c.Group.Members) > 1
+	seats := slices.ContainsFunc(c.Group.Members, func(m ticket.Member) bool { return seatedOrLost(&m) })
+	if isAnswer && !seats {
+		l.group.claiming.closed = true
+	}
+}
+
+// givenUpAt returns when a leg ends because the other homes have given up the call while its device was away; 0: never.
+// They may have been wrong. So the leg goes on if the home of a seated member answers, or if its device has media.
+func (l *leg) givenUpAt() Time {
+	g := l.group
+	awayForLong := g.mayBeReported && l.stage == talking
+	answers := func(p *peer) bool { return p.heard() && p.seatKept() }
+	showsLife := l.own.Media == invitation.MediaConnected || g.ringRenewed || l.anyPeer(answers)
+	if !g.claiming.closed || !awayForLong || showsLife {
+		return 0
+	}
+	return g.claiming.askedAt.Add(matchTime)
+}
+
+// endIfGivenUp drops the leg without an event, because the back end has all of them. It closes the claim, which the
+// leg's own claim has opened again, because a further member may return.
+func (l *leg) endIfGivenUp(s *Step) {
+	if s.reached(l.givenUpAt()) {
+		l.group.cameLate = true // any home that has answered knows only the ticket of another late device
+		l.sighting.live = false // so that such a home does not count the absence as talk time
+		l.endCall(s, invitation.CallEnd{Reason: invitation.CallLost, By: l.side}, endedBefore)
+		if end := l.finale.end; end != nil && !l.own.hadMedia() {
+			// The ticket knows the others only until it was issued.
+			end.Talk = max(end.Talk, l.talkIfPresent(s.Now, l.link.openedAt))
+		}
+		l.closeClaim(s)
+		l.dismiss(s)
+	}
+}

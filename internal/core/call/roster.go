@@ -1,0 +1,210 @@
+package call
+
+import (
+	"slices"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// In a group each home exchanges Syncs with the home of each other seat, and each Sync has the sender's whole roster.
+// This file merges such a roster; precedence.go says which entry wins. A home that learns of a seat asks that seat's
+// home, so two users who enter at the same time find each other.
+
+// entryFor returns the entry of a user, which it adds if needed; nil if there is no room.
+func (l *leg) entryFor(now Time, user invitation.User) *peer {
+	if p := l.member(user); p != nil || 1+len(l.peers) >= invitation.MaxRoster {
+		return p
+	}
+	p := newPeer(now, facts.Device{User: user})
+	p.membership = new(membership)
+	p.status, p.standing = ticket.Invited, seen
+	l.peers = append(l.peers, p)
+	return &l.peers[len(l.peers)-1]
+}
+
+// senderInRoster returns the entry for the sender of a Sync, or nil if the Sync needs no merge.
+func (l *leg) senderInRoster(s *Step, e *Envelope) *peer {
+	in, from := e.Sync, e.From.Device
+	if in.Group != nil {
+		sender := in.Own.entry(from.User)
+		sender.Status, sender.Talk = ticket.Seated, in.Own.Talk // the merge applies its end
+		if own := in.Group.Find(from.User); own != nil && own.Status == ticket.Removed {
+			sender.Status = ticket.Removed // that holds even if the user has a later leg
+		}
+		if p := l.member(from.User); p == nil || p.supersededBy(&sender) || sender.Status == ticket.Removed {
+			l.learnMember(s, &sender)
+		}
+	}
+	p := l.member(from.User)
+	if p == nil || !in.Own.answered() {
+		return nil
+	}
+	otherLeg := p.Stay != in.Own.Stay || p.LegID != in.Own.LegID
+	otherDevice := p.seatKept() && p.Device != from.Name
+	unawareOfEnd := l.former(p) && p.status >= ticket.Left && in.End == nil
+	if otherLeg || otherDevice || unawareOfEnd {
+		l.correct(s, p, e)
+		return nil
+	}
+	return p
+}
+
+// mergeRoster applies the part of a member's latest Sync that is about the group.
+func (l *leg) mergeRoster(s *Step, p *peer, in *Sync) {
+	if in.Group == nil {
+		p.acked = false // the sender has not understood that the call is a group
+		return
+	}
+	p.guests = p.guests[:0]
+	for _, guest := range in.Group.Guests {
+		p.guests = append(p.guests, awaited{guest.User, guest.After, s.Now.Add(guest.For), guest.Joins})
+	}
+	known := withDetails(&in.Group.Group, in.Own.Talk)
+	l.learn(s, known)
+	l.learnOwn(s, known.Find(l.user()), in)
+}
+
+// withDetails completes the roster of a node that writes no details. clock is the clock of its first member. The other
+// clocks then come from the wall clocks at which the stays began, and nobody is asked about that member again.
+func withDetails(in *ticket.Group, clock time.Duration) *ticket.Group {
+	if in.Detailed || len(in.Members) == 0 {
+		return in
+	}
+	out := &ticket.Group{Charter: in.Charter, Members: slices.Clone(in.Members), Detailed: true, GuestStay: in.GuestStay}
+	first := out.Members[0]
+	callClock := clock + sinceStart(&in.Charter, first.Stay)
+	for i := range out.Members {
+		m := &out.Members[i]
+		m.Talk = max(callClock-sinceStart(&in.Charter, m.Stay), m.Held)
+		if m.Heard {
+			m.Vouched = m.Talk
+		}
+		m.Estimate, m.ReportedTalk = m.Status <= ticket.Lost, m.Held
+		if m.Status == ticket.Seated {
+			out.Cover(first.User, m.User)
+		}
+	}
+	return out
+}
+
+// learn merges a roster that was written a moment ago, or that has this leg's own stay.
+func (l *leg) learn(s *Step, in *ticket.Group) {
+	g := l.group
+	startsEarlier := g.Started == 0 || in.Started < g.Started
+	if startsEarlier && in.Started != 0 {
+		g.Started = in.Started
+		l.link.viewDue = l.link.viewDue || l.limit.MaxTalk != 0
+	}
+	observed := l.mergeLog(in.Observations)
+	if !observed {
+		l.recallRoster(in)
+	}
+	if mine := in.Find(l.user()); mine != nil && l.isOwnStay(mine) {
+		g.ledger.learn(mine)
+	}
+	for i := range in.Members {
+		l.learnMember(s, &in.Members[i])
+	}
+	in.EachCovered(g.cover)
+}
+
+func (l *leg) isOwnStay(m *ticket.Member) bool { return m.LegID != 0 && m.Stay == l.own.Stay }
+
+// learnMember merges a roster's entry for another user.
+func (l *leg) learnMember(s *Step, m *ticket.Member) {
+	onlyRings := m.Status == ticket.Invited && !l.group.Open() // only an open call lets such a user enter later
+	if m.User == l.user() || onlyRings {
+		return
+	}
+	p := l.entryFor(s.Now, m.User)
+	if p == nil {
+		return
+	}
+	if m.Status == ticket.Invited {
+		if p.status == ticket.Invited {
+			p.ledger.learn(m)
+		}
+		return
+	}
+	if p.supersededBy(m) {
+		l.replace(s, p, m)
+	}
+	if m.Stay == p.Stay {
+		l.learnStay(s.Now, p, m)
+	}
+	if m.Status == ticket.Removed {
+		l.remove(s.Now, p, nil)
+	}
+}
+
+// learnStay merges a roster's entry for the stay that this home knows. The member's own home has the last word.
+func (l *leg) learnStay(now Time, p *peer, m *ticket.Member) {
+	p.ledger.learn(m)
+	if !p.heard() && p.Source == Guessed {
+		p.Held, p.Media = max(p.Held, m.Held), max(p.Media, m.Media)
+		// The earliest start wins, so a roster that only repeats a sign of life does not renew it.
+		p.answeredAt = min(p.answeredAt, now.Add(-m.Held-m.MissingFor()))
+	}
+	sameLeg := m.LegID == p.LegID && m.Comebacks == p.Comebacks
+	switch {
+	case m.Status >= ticket.Left:
+		l.depart(now, p, ticket.Left, nil)
+	case m.Status == ticket.Lost && sameLeg && (!p.heard() || p.Vacated != 0): // a new leg learns late of a vacancy
+		l.depart(now, p, ticket.Lost, nil)
+	}
+	isOver := !p.seatKept() || l.stage.over()
+	aboutThisEnd := m.Status >= ticket.Left || sameLeg
+	if aboutThisEnd && isOver {
+		p.ledger.learnEvent(m)
+	}
+}
+
+// replace gives a user's entry to a later stay, a later leg or a comeback.
+func (l *leg) replace(s *Step, p *peer, m *ticket.Member) {
+	var next peer
+	kept := membership{listed: p.listed, guests: p.guests, addedAgainUntil: p.addedAgainUntil}
+	if m.Stay == p.Stay && p.answered() {
+		next = p.successor(s.Now, occupantOf(m))
+		next.startInquiries(s.Now) // the back end may have removed the user while the nodes were separated
+		kept.ledger = p.ledger
+		kept.event = Event{} // if its end was reported, it has come back since
+	} else {
+		l.endStay(s, p)
+		next = l.newStay(s.Now, m)
+	}
+	next.membership = &kept
+	l.reseat(s, p, next, nil)
+}
+
+// endStay completes the stay of a user who has entered the call again.
+func (l *leg) endStay(s *Step, p *peer) {
+	if !p.answered() {
+		return
+	}
+	seated := p.seatKept()
+	if seated { // the user was added again while the device was missing
+		l.depart(s.Now, p, ticket.Lost, nil)
+	}
+	outdated := seated && !p.heard() // this home knows the stay only from a ticket, and another home has seen its end
+	if !outdated && l.otherLeftAt(s.Now, p) != 0 {
+		l.emitOtherLeft(s, p)
+	}
+	if seated {
+		p.status = ticket.Seated // so that reseat tells the home of that leg
+	}
+}
+
+// newStay returns the entry for a stay that this home knows only from a roster.
+func (l *leg) newStay(now Time, m *ticket.Member) peer {
+	p := newPeer(now, facts.Device{User: m.User, Name: m.Device})
+	p.Occupant = *occupantOf(m)
+	p.Source, p.Held = Guessed, m.Held
+	p.answeredAt = now.Add(-m.Held - m.MissingFor())
+	p.Details = &Details{
+		Profile: invitation.Profile{Name: m.Name}, Video: l.group.Video, ChannelID: l.group.ChannelID, Groups: true,
+	}
+	return p
+}

@@ -1,0 +1,138 @@
+package gateway
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/sys/fair"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// Restricted reports whether the deployment decides who may invite whom.
+func (g *Gateway) Restricted() bool { return g.config.MayInvite != nil || g.config.Decide != nil }
+
+// waits reports whether a request is a Send that needs maySend, which may block.
+func (g *Gateway) waits(call *invitation.Call) bool {
+	return call.Request == invitation.Send && (g.Restricted() || call.Adds != nil)
+}
+
+// maySend returns the answer to a Send; its Error is OK if the Send may go on. It adds the call's time limit and its
+// members to up.
+func (g *Gateway) maySend(
+	caller invitation.User, device invitation.Device, session string, up *invitation.Up,
+) invitation.Answer {
+	opens := up.Call.Adds != nil && up.Call.Adds.Open // prepareAdd replaces Adds
+	if a := g.prepareAdd(caller, device, up); a.Error != invitation.OK || !g.Restricted() {
+		return a
+	}
+	if a := g.backend.TrySend(caller, device, up.Call); a.Error != invitation.OK {
+		return a
+	}
+	q := questionAbout(caller, device, up.Call)
+	q.Session, q.Purpose = session, purposeOf(up.Call, opens)
+	if adds := up.Call.Adds; adds != nil && device == invitation.Agent {
+		q.Session = adds.Session
+	}
+	a, limits := g.mayCall(q)
+	if limits.MaxTalk == 0 && limits.MaxStay == 0 {
+		return a
+	}
+	up.Call = new(*up.Call) // an in-process client still uses the original
+	up.Call.MaxTalkSeconds = uint32(limits.MaxTalk / time.Second)
+	if up.Call.Adds != nil && limits.MaxStay != 0 {
+		up.Call.Adds = ticket.LimitStay(up.Call.Adds, q.Callee, limits.MaxStay)
+	}
+	return a
+}
+
+func questionAbout(caller invitation.User, device invitation.Device, send *invitation.Call) invitation.Question {
+	device = cmp.Or(send.Adds.Adder().Device, device) // the agent also sends the adds of devices
+	q := invitation.Question{
+		Caller: caller, Callee: send.Callee, ID: send.About(caller, device), Device: device, ChannelID: send.ChannelID,
+		Video: send.Video, Group: send.Group, ByAPI: device == invitation.Agent,
+	}
+	if send.Adds != nil {
+		q.Call, q.Returned = send.Adds.Roster, send.Adds.For.Returned.From != ""
+		q.ByAPI = q.ByAPI && !q.Returned
+	}
+	return q
+}
+
+// purposeOf returns what a prepared send asks for. opens is set for the first invitations of an open call.
+func purposeOf(send *invitation.Call, opens bool) invitation.Purpose {
+	switch how := send.Adds.Adder(); {
+	case send.Adds == nil, opens:
+		return invitation.PurposeCall
+	case how.Returned.From != "":
+		return invitation.PurposeReturn
+	case how.Transfer:
+		return invitation.PurposeTransfer
+	}
+	return invitation.PurposeAdd
+}
+
+// mayCall is like mayInvite, but returns valid limits in whole seconds. An invalid limit refuses the call even with
+// Config.AllowUndecided, because the call would otherwise have no limit.
+func (g *Gateway) mayCall(q invitation.Question) (invitation.Answer, invitation.Decision) {
+	q.Purpose = cmp.Or(q.Purpose, invitation.PurposeCall)
+	a, d := g.mayInvite(q)
+	if d.MaxTalk >= 0 && d.MaxStay >= 0 {
+		d.MaxTalk, d.MaxStay = wholeSeconds(d.MaxTalk), wholeSeconds(d.MaxStay)
+		return a, d
+	}
+	field := "max_talk_ms"
+	if d.MaxTalk >= 0 {
+		field = "max_stay_ms"
+	}
+	message := "the time limit from may-invite is invalid: want a number above 0 in " + field + ", or no such field"
+	g.stats.hookErrors.Add(1)
+	g.sampledLog.Log(slog.LevelWarn, "max_talk", "call refused: "+message)
+	refusal := &invitation.Refusal{Message: message}
+	return invitation.Answer{Error: invitation.Forbidden, Refusal: refusal}, invitation.Decision{}
+}
+
+// wholeSeconds rounds a limit up, and cuts it to the longest one.
+func wholeSeconds(limit time.Duration) time.Duration {
+	return (min(limit, invitation.MaxTimeLimit) + time.Second - 1).Truncate(time.Second)
+}
+
+// mayInvite asks the hook, and returns the answer for the device; its Error is OK if the request may go on.
+func (g *Gateway) mayInvite(q invitation.Question) (invitation.Answer, invitation.Decision) {
+	ctx, cancel := context.WithTimeout(context.Background(), g.config.HookTimeout)
+	defer cancel()
+	d, why, err := g.askHook(ctx, q)
+	switch {
+	case err != nil:
+		g.stats.hookErrors.Add(1)
+		g.sampledLog.Log(slog.LevelWarn, "may_invite", "MayInvite failed", slog.Any("error", err))
+		if g.config.AllowUndecided && !errors.Is(err, fair.ErrCrowded) { // a caller can crowd the queue on purpose
+			return invitation.Answer{}, invitation.Decision{Allow: true}
+		}
+		a := g.unavailable(nil)
+		a.Refusal = invitation.HookUndecided.Refusal()
+		return a, invitation.Decision{}
+	case !d.Allow:
+		g.stats.forbidden.Add(1)
+		return invitation.Answer{Error: invitation.Forbidden, Refusal: why}, invitation.Decision{}
+	}
+	return invitation.Answer{}, d
+}
+
+// askHook calls Config.Decide or MayInvite. If the error is a rejection, askHook returns it as why.
+func (g *Gateway) askHook(
+	ctx context.Context, q invitation.Question,
+) (d invitation.Decision, why *invitation.Refusal, err error) {
+	if g.config.Decide != nil {
+		d, err = g.config.Decide(ctx, q)
+	} else {
+		d.Allow, err = g.config.MayInvite(ctx, q.Caller, q.Callee)
+	}
+	if refusal, ok := errors.AsType[*invitation.Refusal](err); ok {
+		return invitation.Decision{MaxAge: d.MaxAge}, truncated(refusal), nil
+	}
+	return d, nil, err
+}
