@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -80,7 +81,7 @@ func (call *Call) Transfer(ctx context.Context, user invitation.User, options Ca
 // is still waiting. It has the cause NO_SUCH_CALL if this call was not transferred. The errors of [Call.Add] are
 // possible, too.
 func (call *Call) TakeBack(ctx context.Context) error {
-	transfer := read(call, func() *invitation.Add { return call.transfer })
+	transfer := read(call, func() *protocol.Add { return call.transfer })
 	if transfer == nil {
 		return causeError(invitation.NoSuchCall)
 	}
@@ -113,21 +114,21 @@ func (call *Call) CancelAdd(user invitation.User) {
 	case own >= 0:
 		_ = call.adds[own].withdraw(false) // it may have been confirmed
 	case call.state() == CallActive:
-		go call.c.cancelAdd(invitation.Add{To: call.main.id(), User: user})
+		go call.c.cancelAdd(protocol.Add{To: call.main.id(), User: user})
 	}
 }
 
-func (call *Call) newAdd(ctx context.Context, user invitation.User, options CallOptions) (*invitation.Add, error) {
+func (call *Call) newAdd(ctx context.Context, user invitation.User, options CallOptions) (*protocol.Add, error) {
 	call.c.mu.Lock()
 	defer call.c.mu.Unlock()
 	if err := call.addError(ctx); err != nil {
 		return nil, err
 	}
-	terms := invitation.Terms{Caller: call.c.user, Callee: user, Content: options.Content, Timers: options.Timers}
+	terms := protocol.Terms{Caller: call.c.user, Callee: user, Content: options.Content, Timers: options.Timers}
 	if why := terms.Refusal(); why != nil {
 		return nil, callError(invitation.InvalidArgument, 0, why)
 	}
-	return &invitation.Add{
+	return &protocol.Add{
 		To: call.main.id(), User: user, Key: rand.Text(), Content: options.Content, Timers: options.Timers,
 		Consulted: options.Consulted,
 	}, nil
@@ -149,9 +150,9 @@ func (call *Call) rings(user invitation.User) bool {
 
 // sendAdd repeats an Add until it is answered. It returns the state of the add's invitation, or nil if a cancel has found
 // none.
-func (c *Client) sendAdd(ctx context.Context, add *invitation.Add) (*invitation.Notice, error) {
+func (c *Client) sendAdd(ctx context.Context, add *protocol.Add) (*protocol.Notice, error) {
 	var refused error // the last answer with a cause
-	n, err := untilAvailable(ctx, func() (*invitation.Notice, error) {
+	n, err := untilAvailable(ctx, func() (*protocol.Notice, error) {
 		state, err := queryNode[wire.AddState](ctx, c, wire.Add{Add: *add})
 		if _, hasCause := errors.AsType[*invitation.Refusal](err); hasCause {
 			refused = err
@@ -167,7 +168,7 @@ func (c *Client) sendAdd(ctx context.Context, add *invitation.Add) (*invitation.
 	return n, err
 }
 
-func (c *Client) cancelAdd(add invitation.Add) {
+func (c *Client) cancelAdd(add protocol.Add) {
 	ctx, cancel := context.WithTimeout(context.Background(), addTimeout)
 	defer cancel()
 	add.Cancel = true
@@ -175,7 +176,7 @@ func (c *Client) cancelAdd(add invitation.Add) {
 }
 
 // giveUpAdd cancels an add whose context is done. It waits briefly, because the program may close the client next.
-func (c *Client) giveUpAdd(add *invitation.Add) {
+func (c *Client) giveUpAdd(add *protocol.Add) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
@@ -190,7 +191,7 @@ func (c *Client) giveUpAdd(add *invitation.Add) {
 }
 
 // awaitAdd sends an Add, and repeats it until its invitation has ended.
-func (call *Call) awaitAdd(ctx context.Context, add *invitation.Add) (Answer, error) {
+func (call *Call) awaitAdd(ctx context.Context, add *protocol.Add) (Answer, error) {
 	inCall, stop := context.WithCancel(ctx)
 	defer stop()
 	go func() {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -13,17 +14,17 @@ import (
 // only.
 type instantNode struct {
 	receiver Receiver
-	answer   invitation.Answer
-	notices  [4]invitation.Notice
-	downs    [4]invitation.Down
+	answer   protocol.Answer
+	notices  [4]protocol.Notice
+	downs    [4]protocol.Down
 }
 
 func (i *instantNode) Dial(_ context.Context, _ invitation.Login, receiver Receiver) (Link, error) {
 	i.receiver = receiver
 	for n := range i.downs {
-		i.downs[n] = invitation.Down{Notice: &i.notices[n]}
+		i.downs[n] = protocol.Down{Notice: &i.notices[n]}
 	}
-	receiver.Receive(invitation.Down{Welcome: &invitation.Welcome{Stamp: 1}})
+	receiver.Receive(protocol.Down{Welcome: &protocol.Welcome{Stamp: 1}})
 	return i, nil
 }
 
@@ -33,32 +34,32 @@ func (*instantNode) Request(context.Context, wire.RequestBody) (wire.ReplyBody, 
 
 func (i *instantNode) Close() error { return nil }
 
-func (i *instantNode) Say(up invitation.Up) error {
+func (i *instantNode) Say(up protocol.Up) error {
 	switch {
 	case up.Call == nil:
-	case up.Call.Request == invitation.Send:
+	case up.Call.Request == protocol.Send:
 		id := invitation.NewID("alice", "phone", up.Call.Key)
-		n := invitation.Notice{ID: id, Side: invitation.Caller, Peer: "bob", Local: invitation.LocalSentToRemote}
+		n := protocol.Notice{ID: id, Side: invitation.Caller, Peer: "bob", Local: invitation.LocalSentToRemote}
 		i.notices[0] = n
-		i.answer = invitation.Answer{RequestID: up.Call.RequestID, ID: id, Notice: &i.notices[0]}
-		i.receiver.Receive(invitation.Down{Answer: &i.answer})
+		i.answer = protocol.Answer{RequestID: up.Call.RequestID, ID: id, Notice: &i.notices[0]}
+		i.receiver.Receive(protocol.Down{Answer: &i.answer})
 		n.Local = invitation.LocalReceivedByRemote
 		i.notify(1, n)
 		n.Confirm = "desk"
 		i.notify(2, n)
 		n.Local, n.Confirm, n.Verdict, n.Settled = invitation.LocalAcceptedByRemote, "", true, true
 		i.notify(3, n)
-	case up.Call.Request == invitation.Accept:
-		i.answer = invitation.Answer{RequestID: up.Call.RequestID, ID: up.Call.ID}
-		i.receiver.Receive(invitation.Down{Answer: &i.answer})
-		i.notify(1, invitation.Notice{
+	case up.Call.Request == protocol.Accept:
+		i.answer = protocol.Answer{RequestID: up.Call.RequestID, ID: up.Call.ID}
+		i.receiver.Receive(protocol.Down{Answer: &i.answer})
+		i.notify(1, protocol.Notice{
 			ID: up.Call.ID, Side: invitation.Callee, Remote: invitation.RemoteAccepted, Settled: true,
 		})
 	}
 	return nil
 }
 
-func (i *instantNode) notify(n int, notice invitation.Notice) {
+func (i *instantNode) notify(n int, notice protocol.Notice) {
 	i.notices[n] = notice
 	i.receiver.Receive(i.downs[n])
 }
@@ -109,7 +110,7 @@ func callee(tb testing.TB) func() {
 				break
 			}
 		}
-		i.notify(0, invitation.Notice{
+		i.notify(0, protocol.Notice{
 			ID: id, Side: invitation.Callee, Peer: "bob", Remote: invitation.RemoteInvitationReceived,
 		})
 		<-ended

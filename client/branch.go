@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/ringfleet/ringfleet/internal/core/call/side"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -155,7 +156,7 @@ func (call *Call) decide(changed *branch) {
 func (call *Call) acceptSuccessor() {
 	if next := call.successor; next != nil && !call.hungUp && next.main.inv.unanswered() {
 		next.audioOnly = !call.main.inv.video
-		_, _ = next.main.inv.remote.beginReply(invitation.Accept, "") // it fails only if the session has ended
+		_, _ = next.main.inv.remote.beginReply(protocol.Accept, "") // it fails only if the session has ended
 	}
 }
 
@@ -187,7 +188,7 @@ func (call *Call) join() {
 	b := call.crossing
 	call.audioOnly = !call.main.inv.video
 	call.main, call.branches, call.crossing, b.inv.branch = b, []*branch{b}, nil, b
-	_, _ = b.inv.remote.beginReply(invitation.Accept, "") // it only rings, so this cannot fail
+	_, _ = b.inv.remote.beginReply(protocol.Accept, "") // it only rings, so this cannot fail
 }
 
 // giveUpCrossing lets a crossing invitation ring like any other.
@@ -216,7 +217,7 @@ func (call *Call) hangUp(text string) {
 		if b.inv.local != nil {
 			_ = b.inv.local.withdraw(false)
 		} else if b.inv.remote != nil {
-			_, _ = b.inv.remote.beginReply(invitation.Refuse, text)
+			_, _ = b.inv.remote.beginReply(protocol.Refuse, text)
 		}
 	}
 	call.update(call.main)

@@ -3,6 +3,7 @@ package client
 import (
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -55,12 +56,12 @@ func (c *Client) remainingBusy() invitation.Busy {
 func (c *Client) sendBusy() {
 	if b := c.readLazy().busy; b != nil && !b.sent {
 		now := c.remainingBusy()
-		b.sent = c.send(invitation.Up{Busy: &now})
+		b.sent = c.send(protocol.Up{Busy: &now})
 	}
 }
 
 // emitTurnedAway reports to the application an invitation that was refused because the user is busy.
-func (c *Client) emitTurnedAway(n *invitation.Notice) {
+func (c *Client) emitTurnedAway(n *protocol.Notice) {
 	r, shown := newRemote(c, n), *n
 	shown.Remote, shown.Reason, shown.Settled = invitation.RemoteInvitationReceived, invitation.NoReason, false
 	r.machine.Notice(&shown) // as if it had rung

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/call/side"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -36,7 +37,7 @@ type Call struct {
 	onChange func()
 
 	adds         []*LocalInvitation // the invitations of an open call, and those for which Add waits
-	transfer     *invitation.Add    // the request with which this device has transferred the call; nil: it has not
+	transfer     *protocol.Add      // the request with which this device has transferred the call; nil: it has not
 	onMembers    func([]invitation.Member)
 	shownMembers []invitation.Member // the last ones that were passed to onMembers
 	membersDue   bool                // they may have changed

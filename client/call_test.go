@@ -16,6 +16,7 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -77,9 +78,9 @@ type handsetReceiver struct {
 	h *handset
 }
 
-func (r handsetReceiver) Receive(down invitation.Down) {
+func (r handsetReceiver) Receive(down protocol.Down) {
 	if down.Welcome != nil && r.h.oldNode.Load() {
-		down.Welcome = &invitation.Welcome{Stamp: down.Welcome.Stamp}
+		down.Welcome = &protocol.Welcome{Stamp: down.Welcome.Stamp}
 	}
 	r.Receiver.Receive(down)
 }
@@ -90,7 +91,7 @@ type handsetLink struct {
 	h *handset
 }
 
-func (l handsetLink) Say(up invitation.Up) error {
+func (l handsetLink) Say(up protocol.Up) error {
 	if up.Talk != nil {
 		l.h.talks.Add(1)
 	}

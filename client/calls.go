@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -198,7 +199,7 @@ func (p *phone) callWith(users []invitation.User, video bool) *Call {
 			p.add(inv)
 		}
 		inv.branch.call.audioOnly = !video
-		_, _ = inv.remote.beginReply(invitation.Accept, "") // it only rings, so this cannot fail
+		_, _ = inv.remote.beginReply(protocol.Accept, "") // it only rings, so this cannot fail
 		return inv.branch.call
 	}
 	return nil

@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -23,7 +24,7 @@ type Link interface {
 	// Say sends a message. Messages are sent in the order of the calls. Say must not block, so a link with a full queue
 	// returns an error. After an error the client closes the link and dials again. Neither side changes what up points to
 	// afterwards; a repeated request is the same pointer again.
-	Say(up invitation.Up) error
+	Say(up protocol.Up) error
 	// Request sends a request that the node answers without the device's home, and returns the body of the reply. It may
 	// block until ctx is done, and is safe for concurrent use. The error is or wraps an [invitation.CallError], or
 	// [errors.ErrUnsupported] if the node does not answer such requests. Any other error means that the connection was
@@ -39,7 +40,7 @@ type Link interface {
 type Receiver interface {
 	// Receive handles a message from the node. Messages are in the order of the calls. The client does not change what
 	// down points to.
-	Receive(down invitation.Down)
+	Receive(down protocol.Down)
 	// Lost reports that the connection is lost, and why. The client ignores what it receives afterwards.
 	Lost(err error)
 }

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -337,26 +338,26 @@ func (c *Client) Events() <-chan Event {
 // Query asks the node for the state of an invitation that this user sent or received. The client knows the states of
 // its own invitations; Query is for ids that come from elsewhere. NOT_FOUND is the error for an invitation that is
 // unknown, or not this user's.
-func (c *Client) Query(ctx context.Context, id invitation.ID) (invitation.Notice, error) {
+func (c *Client) Query(ctx context.Context, id invitation.ID) (protocol.Notice, error) {
 	if err := context.Cause(ctx); err != nil {
-		return invitation.Notice{}, err
+		return protocol.Notice{}, err
 	}
 	c.mu.Lock()
 	if err := c.sessionError(); err != nil {
 		c.unlockAndFlush()
-		return invitation.Notice{}, err
+		return protocol.Notice{}, err
 	}
 	p := &pending{}
-	p.call.Request, p.call.ID = invitation.Query, id
+	p.call.Request, p.call.ID = protocol.Query, id
 	w := c.addWaiter(p)
 	c.startRequest(p)
 	c.unlockAndFlush()
 	n, err := c.awaitAnswer(ctx, w)
 	switch {
 	case err != nil:
-		return invitation.Notice{}, err
+		return protocol.Notice{}, err
 	case n == nil:
-		return invitation.Notice{}, invitation.NotFound
+		return protocol.Notice{}, invitation.NotFound
 	}
 	return *n, nil
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -70,7 +71,7 @@ func (f *fixture) wantErr(err, want error) {
 }
 
 // wantRequest returns the one request that was sent.
-func (f *fixture) wantRequest(want invitation.Request) *invitation.Call {
+func (f *fixture) wantRequest(want protocol.Request) *protocol.Call {
 	f.Helper()
 	synctest.Wait()
 	calls := f.link().takeRequests()
@@ -92,12 +93,12 @@ func (f *fixture) wantReport(want invitation.WordKind) invitation.Word {
 }
 
 // pendingSend sends an invitation to bob, which the test has to answer.
-func (f *fixture) pendingSend() (*LocalInvitation, *invitation.Call, chan error) {
+func (f *fixture) pendingSend() (*LocalInvitation, *protocol.Call, chan error) {
 	f.Helper()
 	l := f.client.NewLocalInvitation("bob")
 	result := make(chan error, 1)
 	go func() { result <- l.Send(f.Context()) }()
-	return l, f.wantRequest(invitation.Send), result
+	return l, f.wantRequest(protocol.Send), result
 }
 
 // sendInvitation sends an invitation to bob, and answers it with OK.
@@ -105,7 +106,7 @@ func (f *fixture) sendInvitation() *LocalInvitation {
 	f.Helper()
 	l, call, result := f.pendingSend()
 	id := invitation.NewID("alice", "phone", call.Key)
-	f.link().answer(invitation.Answer{RequestID: call.RequestID, ID: id, Notice: &invitation.Notice{
+	f.link().answer(protocol.Answer{RequestID: call.RequestID, ID: id, Notice: &protocol.Notice{
 		ID: id, Side: invitation.Caller, Peer: "bob", Local: invitation.LocalSentToRemote,
 	}})
 	if err := <-result; err != nil {
@@ -114,7 +115,7 @@ func (f *fixture) sendInvitation() *LocalInvitation {
 	return l
 }
 
-func (f *fixture) noticeLocal(l *LocalInvitation, n invitation.Notice) {
+func (f *fixture) noticeLocal(l *LocalInvitation, n protocol.Notice) {
 	n.ID, n.Side, n.Peer = l.ID(), invitation.Caller, "bob"
 	f.link().notice(n)
 }
@@ -125,7 +126,7 @@ func (f *fixture) receiveInvitation(key string) *RemoteInvitation {
 	var r *RemoteInvitation
 	f.client.OnRemoteInvitation(func(shown *RemoteInvitation) { r = shown })
 	id := invitation.NewID("bob", "desk", key)
-	f.link().notice(invitation.Notice{
+	f.link().notice(protocol.Notice{
 		ID: id, Side: invitation.Callee, Peer: "bob", Content: "lunch?", ChannelID: "room 1",
 		Remote: invitation.RemoteInvitationReceived,
 	})
@@ -136,7 +137,7 @@ func (f *fixture) receiveInvitation(key string) *RemoteInvitation {
 	return r
 }
 
-func (f *fixture) noticeRemote(r *RemoteInvitation, n invitation.Notice) {
+func (f *fixture) noticeRemote(r *RemoteInvitation, n protocol.Notice) {
 	n.ID, n.Side, n.Peer = r.ID(), invitation.Callee, "bob"
 	f.link().notice(n)
 }
@@ -145,15 +146,15 @@ func TestCallerWholeCall(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		l := f.sendInvitation()
 		f.wantEvents()
-		f.noticeLocal(l, invitation.Notice{Local: invitation.LocalReceivedByRemote})
-		f.noticeLocal(l, invitation.Notice{Local: invitation.LocalReceivedByRemote})
+		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalReceivedByRemote})
+		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalReceivedByRemote})
 		f.wantEvents(LocalInvitationReceivedByPeer)
-		f.noticeLocal(l, invitation.Notice{Local: invitation.LocalReceivedByRemote, Confirm: "desk"})
+		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalReceivedByRemote, Confirm: "desk"})
 		if report := f.wantReport(invitation.WordConfirmed); report.Named != "desk" {
 			f.Fatalf("confirmed %+v", report)
 		}
 		f.wantErr(l.Cancel(f.Context()), invitation.AlreadyEnd)
-		f.noticeLocal(l, invitation.Notice{Local: invitation.LocalAcceptedByRemote, Response: "yes", Verdict: true})
+		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalAcceptedByRemote, Response: "yes", Verdict: true})
 		if report := f.wantReport(invitation.WordDone); report.Local != invitation.LocalAcceptedByRemote {
 			f.Fatalf("done %+v", report)
 		}
@@ -162,7 +163,7 @@ func TestCallerWholeCall(t *testing.T) {
 			f.Fatalf("%v %q", l.State(), l.Response())
 		}
 		f.wantErr(l.Wait(f.Context()), nil)
-		f.noticeLocal(l, invitation.Notice{Local: invitation.LocalAcceptedByRemote, Verdict: true, Settled: true})
+		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalAcceptedByRemote, Verdict: true, Settled: true})
 		if sent := f.link().takeSent(); len(sent) != 0 || f.client.byID.len() != 0 {
 			f.Fatalf("after it was settled: sent %v, kept %d", sent, f.client.byID.len())
 		}
@@ -180,21 +181,21 @@ func TestCalleeWholeCall(t *testing.T) {
 		}
 		result := make(chan error, 1)
 		go func() { result <- r.Accept(f.Context(), "yes") }()
-		call := f.wantRequest(invitation.Accept)
+		call := f.wantRequest(protocol.Accept)
 		if call.ID != r.ID() || call.Response != "yes" || r.State() != invitation.RemoteAcceptSentToLocal {
 			f.Fatalf("%+v in %v", call, r.State())
 		}
-		f.link().answer(invitation.Answer{RequestID: call.RequestID})
+		f.link().answer(protocol.Answer{RequestID: call.RequestID})
 		f.wantErr(<-result, nil)
 		f.wantErr(r.Accept(f.Context(), ""), invitation.AlreadyAccept)
 		f.wantErr(r.Refuse(f.Context(), ""), invitation.AlreadyAccept)
-		f.noticeRemote(r, invitation.Notice{Remote: invitation.RemoteAccepted})
+		f.noticeRemote(r, protocol.Notice{Remote: invitation.RemoteAccepted})
 		if report := f.wantReport(invitation.WordDone); report.Remote != invitation.RemoteAccepted {
 			f.Fatalf("done %+v", report)
 		}
 		f.wantEvents(RemoteInvitationAccepted)
 		f.wantErr(r.Refuse(f.Context(), ""), invitation.AlreadyEnd)
-		f.noticeRemote(r, invitation.Notice{Remote: invitation.RemoteAccepted, Settled: true})
+		f.noticeRemote(r, protocol.Notice{Remote: invitation.RemoteAccepted, Settled: true})
 		f.wantEvents()
 		f.wantViolations()
 	})

@@ -7,6 +7,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -26,11 +27,11 @@ type connection struct {
 	c *Client
 
 	// Guarded by the client's mutex.
-	link     Link                  // nil while dialing
-	out      *batch[invitation.Up] // messages to send; nil: none
-	attempt  *attempt              // nil after the attempt to connect
-	since    time.Duration         // when the Welcome came
-	next     *connection           // in lazyState.stale
+	link     Link                // nil while dialing
+	out      *batch[protocol.Up] // messages to send; nil: none
+	attempt  *attempt            // nil after the attempt to connect
+	since    time.Duration       // when the Welcome came
+	next     *connection         // in lazyState.stale
 	flushing bool
 	welcomed bool
 	groups   bool // the node knows group calls
@@ -57,7 +58,7 @@ type attempt struct {
 }
 
 // Receive implements [Receiver].
-func (conn *connection) Receive(down invitation.Down) {
+func (conn *connection) Receive(down protocol.Down) {
 	c := conn.c
 	c.mu.Lock()
 	defer c.unlockAndFlush()
@@ -128,7 +129,7 @@ func (c *Client) dropConnection(conn *connection) {
 // send queues a message and reports whether it did. Without a connection, before the Welcome, or with a full queue the
 // message is dropped: requests are repeated, and the node asks for missing reports. A leg's message is queued even if
 // the queue is full, because it is repeated only on the next connection.
-func (c *Client) send(up invitation.Up) bool {
+func (c *Client) send(up protocol.Up) bool {
 	conn, isLeg := c.conn, up.Talk != nil && up.Talk.Leg != nil
 	if conn == nil || !conn.welcomed || conn.out.len() >= maxUnsent && !isLeg {
 		return false
@@ -260,7 +261,7 @@ func (c *Client) newLogin() invitation.Login {
 }
 
 // receiveWelcome handles the answer to the login. A later Welcome on the same connection changes only the stamp.
-func (c *Client) receiveWelcome(conn *connection, w *invitation.Welcome) {
+func (c *Client) receiveWelcome(conn *connection, w *protocol.Welcome) {
 	c.stamp, c.canResume = w.Stamp, true
 	if c.lazy != nil {
 		c.lazy.unwelcomed, c.lazy.refusals, c.lazy.tokenRefused = 0, 0, false
@@ -303,7 +304,7 @@ func (c *Client) receiveWelcome(conn *connection, w *invitation.Welcome) {
 	}
 	if c.logoutSent {
 		c.readLazy().phone.logOut()
-		c.send(invitation.Up{Logout: true})
+		c.send(protocol.Up{Logout: true})
 	}
 	c.signalProgress()
 }

@@ -5,13 +5,14 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // TestCrossingIsShown: if the client cannot cancel its own call in favor of a crossing call, the crossing call rings
 // once. A test in the root package covers how two clients join their calls.
 func TestCrossingIsShown(t *testing.T) {
-	for what, answer := range map[string]invitation.Notice{
+	for what, answer := range map[string]protocol.Notice{
 		"its own was refused":          {Local: invitation.LocalRefusedByRemote, Verdict: true},
 		"its own was accepted already": {Local: invitation.LocalAcceptedByRemote, Verdict: true},
 	} {
@@ -22,15 +23,15 @@ func TestCrossingIsShown(t *testing.T) {
 				f.client.JoinCrossing(func(*RemoteInvitation, *LocalInvitation) { t.Error("they were joined") })
 				f.client.user = "carol" // bob's calls continue, because "bob" sorts first
 				own := f.sendInvitation()
-				f.link().notice(invitation.Notice{
+				f.link().notice(protocol.Notice{
 					ID: invitation.NewID("bob", "desk", "k"), Side: invitation.Callee, Peer: "bob",
 					Remote: invitation.RemoteInvitationReceived,
 				})
-				cancel := f.wantRequest(invitation.Cancel)
+				cancel := f.wantRequest(protocol.Cancel)
 				if rings != 0 {
 					t.Fatal("it rings before the other call has ended")
 				}
-				f.link().answer(invitation.Answer{
+				f.link().answer(protocol.Answer{
 					Request: cancel.Request, RequestID: cancel.RequestID, Error: invitation.AlreadyEnd,
 				})
 				f.noticeLocal(own, answer)

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -16,13 +17,13 @@ func TestCallbackMayWaitForAnAccept(t *testing.T) {
 		result := make(chan error, 1)
 		f.client.OnRemoteInvitation(func(r *RemoteInvitation) { result <- r.Accept(f.Context(), "yes") })
 		id := invitation.ID{1}
-		f.link().notice(invitation.Notice{ID: id, Side: invitation.Callee, Remote: invitation.RemoteInvitationReceived})
+		f.link().notice(protocol.Notice{ID: id, Side: invitation.Callee, Remote: invitation.RemoteInvitationReceived})
 		synctest.Wait()
 		sent := f.link().takeSent()
 		if len(sent) != 2 || sent[0].Word == nil || sent[1].Call == nil {
 			f.Fatalf("sent %+v", sent)
 		}
-		f.link().answer(invitation.Answer{RequestID: sent[1].Call.RequestID})
+		f.link().answer(protocol.Answer{RequestID: sent[1].Call.RequestID})
 		f.wantErr(<-result, nil)
 		f.wantEvents(RemoteInvitationReceived)
 	})
@@ -34,11 +35,11 @@ func TestCallbackThatBlocks(t *testing.T) {
 		hold := make(chan struct{})
 		l := f.sendInvitation()
 		l.OnEvent(func(Event) { <-hold })
-		f.noticeLocal(l, invitation.Notice{Local: invitation.LocalReceivedByRemote})
+		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalReceivedByRemote})
 		f.wantEvents()
-		f.noticeLocal(l, invitation.Notice{Local: invitation.LocalReceivedByRemote, Confirm: "desk"})
+		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalReceivedByRemote, Confirm: "desk"})
 		f.wantReport(invitation.WordConfirmed)
-		f.noticeLocal(l, invitation.Notice{Local: invitation.LocalAcceptedByRemote, Verdict: true})
+		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalAcceptedByRemote, Verdict: true})
 		f.wantReport(invitation.WordDone)
 		f.wantErr(l.Wait(f.Context()), nil)
 		f.wantEvents()
@@ -59,8 +60,8 @@ func TestEventsOfOneInvitationComeFirst(t *testing.T) {
 		order = nil
 		channel := f.client.Events()
 		id := invitation.ID{1}
-		f.link().notice(invitation.Notice{ID: id, Side: invitation.Callee, Remote: invitation.RemoteInvitationReceived})
-		f.link().notice(invitation.Notice{ID: id, Side: invitation.Callee, Remote: invitation.RemoteCanceled})
+		f.link().notice(protocol.Notice{ID: id, Side: invitation.Callee, Remote: invitation.RemoteInvitationReceived})
+		f.link().notice(protocol.Notice{ID: id, Side: invitation.Callee, Remote: invitation.RemoteCanceled})
 		first, second := <-channel, <-channel
 		synctest.Wait()
 		if first.Kind != RemoteInvitationReceived || second.Kind != RemoteInvitationCanceled || first.Remote.ID() != id ||
@@ -79,7 +80,7 @@ func TestCloseFromACallbackWhileTheChannelIsFull(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		f.client.Events() // not read
 		for i := range byte(40) {
-			f.link().notice(invitation.Notice{
+			f.link().notice(protocol.Notice{
 				ID: invitation.ID{i + 1}, Side: invitation.Callee, Remote: invitation.RemoteInvitationReceived,
 			})
 		}
@@ -89,7 +90,7 @@ func TestCloseFromACallbackWhileTheChannelIsFull(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		f.client.OnRemoteInvitation(func(*RemoteInvitation) { _ = f.client.Close() })
 		for i := range byte(2) {
-			f.link().notice(invitation.Notice{
+			f.link().notice(protocol.Notice{
 				ID: invitation.ID{i + 1}, Side: invitation.Callee, Remote: invitation.RemoteInvitationReceived,
 			})
 		}
@@ -105,7 +106,7 @@ func TestWithoutAListenerNothingRings(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer c.Close()
-		offer := invitation.Notice{ID: invitation.ID{1}, Side: invitation.Callee, Remote: invitation.RemoteInvitationReceived}
+		offer := protocol.Notice{ID: invitation.ID{1}, Side: invitation.Callee, Remote: invitation.RemoteInvitationReceived}
 		s.lastLink().notice(offer)
 		if sent := s.lastLink().takeSent(); len(sent) != 0 {
 			t.Fatalf("sent %v", sent)
@@ -124,10 +125,10 @@ func TestBoundOfLiveInvitations(t *testing.T) {
 		first := f.sendInvitation()
 		f.receiveInvitation("1")
 		f.wantErr(f.client.NewLocalInvitation("bob").Send(f.Context()), invitation.LimitExceeded)
-		offer := invitation.Notice{ID: invitation.ID{9}, Side: invitation.Callee, Remote: invitation.RemoteInvitationReceived}
+		offer := protocol.Notice{ID: invitation.ID{9}, Side: invitation.Callee, Remote: invitation.RemoteInvitationReceived}
 		f.link().notice(offer)
 		f.wantEvents()
-		f.noticeLocal(first, invitation.Notice{Local: invitation.LocalRefusedByRemote, Verdict: true})
+		f.noticeLocal(first, protocol.Notice{Local: invitation.LocalRefusedByRemote, Verdict: true})
 		f.link().notice(offer)
 		f.wantEvents(LocalInvitationRefused, RemoteInvitationReceived)
 	})
@@ -141,7 +142,7 @@ func TestBoundOfUndeliveredEvents(t *testing.T) {
 		f.client.OnRemoteInvitation(func(*RemoteInvitation) { <-hold })
 		flood := func(from byte) {
 			for i := range byte(100) {
-				n := invitation.Notice{
+				n := protocol.Notice{
 					ID: invitation.ID{from, i}, Side: invitation.Callee, Remote: invitation.RemoteInvitationReceived,
 				}
 				f.link().notice(n)
@@ -177,7 +178,7 @@ func TestSessionEventsAreBounded(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		hold := make(chan struct{})
 		f.client.OnRemoteInvitation(func(*RemoteInvitation) { <-hold })
-		f.link().notice(invitation.Notice{
+		f.link().notice(protocol.Notice{
 			ID: invitation.ID{1}, Side: invitation.Callee, Remote: invitation.RemoteInvitationReceived,
 		})
 		synctest.Wait()
@@ -222,12 +223,12 @@ func TestDoneAndWait(t *testing.T) {
 			f.Fatal("done too early")
 		default:
 		}
-		f.noticeLocal(l, invitation.Notice{Local: invitation.LocalSentToRemote, Remaining: 30 * time.Second})
+		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalSentToRemote, Remaining: 30 * time.Second})
 		time.Sleep(time.Second)
 		if got := l.Remaining(); got != 29*time.Second {
 			f.Fatal(got)
 		}
-		f.noticeLocal(l, invitation.Notice{
+		f.noticeLocal(l, protocol.Notice{
 			Local: invitation.LocalFailure, Code: uint8(invitation.LocalRemoteOffline), Reason: invitation.CalleeOffline,
 			Verdict: true,
 		})

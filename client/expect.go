@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/device"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/push"
 )
@@ -133,7 +134,7 @@ func (c *Client) expect(id invitation.ID, p *push.Payload) (*Call, error) {
 		return nil, fmt.Errorf("client: more than Options.MaxInvitations: %w", invitation.LimitExceeded)
 	}
 
-	offer := &invitation.Notice{
+	offer := &protocol.Notice{
 		ID: id, Side: invitation.Callee, Peer: p.Caller, Content: p.Content, ChannelID: p.ChannelID,
 		Remote: invitation.RemoteInvitationReceived, Remaining: invitation.DefaultTimers.NoResponse,
 		PeerProfile: invitation.Profile{Name: p.CallerName, Picture: p.CallerPicture},
@@ -159,7 +160,7 @@ func (c *Client) expect(id invitation.ID, p *push.Payload) (*Call, error) {
 }
 
 // receiveExpected handles the node's first notice of an expected invitation.
-func (r *RemoteInvitation) receiveExpected(n *invitation.Notice) {
+func (r *RemoteInvitation) receiveExpected(n *protocol.Notice) {
 	c := r.c
 	switch {
 	case r.expectation.refused: // the link is refusing it, and the node repeats the notice
@@ -193,7 +194,7 @@ func (r *RemoteInvitation) stopExpecting() {
 func (r *RemoteInvitation) refuseExpected() {
 	if id := r.id(); r.machine.State() == invitation.RemoteAcceptSentToLocal {
 		r.machine = device.Remote{}
-		r.machine.Notice(&invitation.Notice{ID: id, Side: invitation.Callee, Remote: invitation.RemoteInvitationReceived})
+		r.machine.Notice(&protocol.Notice{ID: id, Side: invitation.Callee, Remote: invitation.RemoteInvitationReceived})
 		r.resolveRequests()
 	}
 	r.expectation.refused = true
@@ -202,7 +203,7 @@ func (r *RemoteInvitation) refuseExpected() {
 
 // endExpected ends the invitation on this side.
 func (r *RemoteInvitation) endExpected(state invitation.RemoteState, why invitation.Reason) {
-	n := &invitation.Notice{ID: r.id(), Side: invitation.Callee, Remote: state, Reason: why, Settled: true}
+	n := &protocol.Notice{ID: r.id(), Side: invitation.Callee, Remote: state, Reason: why, Settled: true}
 	if state == invitation.RemoteFailure {
 		n.Code = uint8(invitation.RemoteExpire)
 	}

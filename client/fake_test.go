@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -24,7 +25,7 @@ type scriptedLink struct {
 	node     *scriptedNode
 	receiver Receiver
 	mu       sync.Mutex
-	sent     []invitation.Up
+	sent     []protocol.Up
 	sendErr  error
 	closed   bool
 }
@@ -44,7 +45,7 @@ func (s *scriptedNode) Dial(_ context.Context, login invitation.Login, receiver 
 	stamp, mute := s.stamp, s.noWelcome
 	s.mu.Unlock()
 	if !mute {
-		receiver.Receive(invitation.Down{Welcome: &invitation.Welcome{Stamp: stamp}})
+		receiver.Receive(protocol.Down{Welcome: &protocol.Welcome{Stamp: stamp}})
 	}
 	return l, nil
 }
@@ -61,7 +62,7 @@ func (s *scriptedNode) dials() int {
 	return len(s.logins)
 }
 
-func (l *scriptedLink) Say(up invitation.Up) error {
+func (l *scriptedLink) Say(up protocol.Up) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.sent = append(l.sent, up)
@@ -80,7 +81,7 @@ func (l *scriptedLink) Close() error {
 }
 
 // takeSent returns what the client has sent since the last take.
-func (l *scriptedLink) takeSent() []invitation.Up {
+func (l *scriptedLink) takeSent() []protocol.Up {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	sent := l.sent
@@ -89,8 +90,8 @@ func (l *scriptedLink) takeSent() []invitation.Up {
 }
 
 // takeRequests returns the requests that the client has sent since the last take.
-func (l *scriptedLink) takeRequests() []*invitation.Call {
-	var calls []*invitation.Call
+func (l *scriptedLink) takeRequests() []*protocol.Call {
+	var calls []*protocol.Call
 	for _, up := range l.takeSent() {
 		if up.Call != nil {
 			calls = append(calls, up.Call)
@@ -110,16 +111,16 @@ func (l *scriptedLink) takeReports() []invitation.Word {
 	return reports
 }
 
-func (l *scriptedLink) notice(n invitation.Notice) {
-	l.receiver.Receive(invitation.Down{Notice: &n})
+func (l *scriptedLink) notice(n protocol.Notice) {
+	l.receiver.Receive(protocol.Down{Notice: &n})
 }
 
-func (l *scriptedLink) answer(a invitation.Answer) {
-	l.receiver.Receive(invitation.Down{Answer: &a})
+func (l *scriptedLink) answer(a protocol.Answer) {
+	l.receiver.Receive(protocol.Down{Answer: &a})
 }
 
 func (l *scriptedLink) end(end invitation.End) {
-	l.receiver.Receive(invitation.Down{Ending: &invitation.Ending{End: end}})
+	l.receiver.Receive(protocol.Down{Ending: &protocol.Ending{End: end}})
 }
 
 // events collects a client's events.

@@ -5,6 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -19,8 +20,8 @@ func TestWordThatGotLost(t *testing.T) {
 		report := invitation.Word{Kind: invitation.WordSeen, ID: r.ID(), Side: invitation.Callee}
 		f.wantSent(true, report, nil)
 		time.Sleep(auditAfter)
-		query := f.wantRequest(invitation.Query)
-		f.link().answer(invitation.Answer{RequestID: query.RequestID, Error: invitation.NotFound})
+		query := f.wantRequest(protocol.Query)
+		f.link().answer(protocol.Answer{RequestID: query.RequestID, Error: invitation.NotFound})
 		f.wantSent(true, report, nil)
 		f.wantNoEvents()
 		if r.State() != invitation.RemoteInvitationReceived {
@@ -40,13 +41,13 @@ func TestQueryOfWhatIsForgotten(t *testing.T) {
 			_, err := f.client.Query(f.Context(), r.ID())
 			found <- err
 		}()
-		query := f.wantRequest(invitation.Query)
-		f.link().answer(invitation.Answer{RequestID: query.RequestID, Error: invitation.NotFound})
+		query := f.wantRequest(protocol.Query)
+		f.link().answer(protocol.Answer{RequestID: query.RequestID, Error: invitation.NotFound})
 		f.wantSent(true, invitation.Word{Kind: invitation.WordSeen, ID: r.ID(), Side: invitation.Callee}, nil)
 		time.Sleep(minRetryInterval)
-		query = f.wantRequest(invitation.Query)
-		n := invitation.Notice{ID: r.ID(), Side: invitation.Callee, Remote: invitation.RemoteInvitationReceived}
-		f.link().answer(invitation.Answer{RequestID: query.RequestID, ID: r.ID(), Notice: &n})
+		query = f.wantRequest(protocol.Query)
+		n := protocol.Notice{ID: r.ID(), Side: invitation.Callee, Remote: invitation.RemoteInvitationReceived}
+		f.link().answer(protocol.Answer{RequestID: query.RequestID, ID: r.ID(), Notice: &n})
 		f.wantErr(<-found, nil)
 	})
 }
@@ -58,13 +59,13 @@ func TestAcceptThatWasForgotten(t *testing.T) {
 		r := f.receiveInvitation("1")
 		accepted := make(chan error, 1)
 		go func() { accepted <- r.Accept(f.Context(), "yes") }()
-		call := f.wantRequest(invitation.Accept)
-		offer := invitation.Notice{Remote: invitation.RemoteInvitationReceived, Remaining: 50 * time.Second}
+		call := f.wantRequest(protocol.Accept)
+		offer := protocol.Notice{Remote: invitation.RemoteInvitationReceived, Remaining: 50 * time.Second}
 		f.link().takeSent()
 		time.Sleep(minReportInterval)
 		f.noticeRemote(r, offer)
 		f.wantSent(true, invitation.Word{Kind: invitation.WordSeen, ID: r.ID(), Side: invitation.Callee}, nil)
-		f.link().answer(invitation.Answer{RequestID: call.RequestID, Notice: &invitation.Notice{
+		f.link().answer(protocol.Answer{RequestID: call.RequestID, Notice: &protocol.Notice{
 			ID: r.ID(), Side: invitation.Callee, Remote: invitation.RemoteAcceptSentToLocal, Remaining: 15 * time.Second,
 		}})
 		f.wantErr(<-accepted, nil)
@@ -82,7 +83,7 @@ func TestAcceptThatWasForgotten(t *testing.T) {
 func TestRingThatIsShownAnew(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		r := f.receiveInvitation("1")
-		offer := invitation.Notice{Remote: invitation.RemoteInvitationReceived, Remaining: time.Minute}
+		offer := protocol.Notice{Remote: invitation.RemoteInvitationReceived, Remaining: time.Minute}
 		f.noticeRemote(r, offer)
 		f.link().takeSent()
 		time.Sleep(20 * time.Second)
@@ -106,7 +107,7 @@ func TestRefusalIsSaidAgain(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		r := f.receiveInvitation("1")
 		id := r.ID()
-		f.noticeRemote(r, invitation.Notice{Remote: invitation.RemoteRefused, Verdict: true})
+		f.noticeRemote(r, protocol.Notice{Remote: invitation.RemoteRefused, Verdict: true})
 		f.wantEvents(RemoteInvitationRefused)
 		f.link().takeSent()
 		start := time.Now()
@@ -121,7 +122,7 @@ func TestRefusalIsSaidAgain(t *testing.T) {
 			synctest.Wait()
 			f.wantSent(true, report, nil)
 		}
-		f.noticeRemote(r, invitation.Notice{ID: id, Remote: invitation.RemoteRefused, Verdict: true, Settled: true})
+		f.noticeRemote(r, protocol.Notice{ID: id, Remote: invitation.RemoteRefused, Verdict: true, Settled: true})
 		time.Sleep(time.Minute)
 		f.wantSent(false, report, nil)
 	})

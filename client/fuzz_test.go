@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -24,7 +25,7 @@ type fuzzRun struct {
 
 	locals  []*LocalInvitation
 	remotes []*RemoteInvitation
-	calls   []*invitation.Call
+	calls   []*protocol.Call
 	ids     []invitation.ID
 	reports []invitation.Word
 
@@ -112,7 +113,7 @@ func (x *fuzzRun) step() {
 		x.answer()
 	default:
 		n := x.notice()
-		x.receive(invitation.Down{Notice: &n})
+		x.receive(protocol.Down{Notice: &n})
 	}
 }
 
@@ -123,17 +124,17 @@ func (x *fuzzRun) sessionStep() {
 	switch x.byte() % 8 {
 	case 0:
 		end, _ := pick(x, ends)
-		x.receive(invitation.Down{Ending: &invitation.Ending{End: end}})
+		x.receive(protocol.Down{Ending: &protocol.Ending{End: end}})
 	case 1, 2, 3:
 		if x.node.dials() > 0 {
 			x.node.lastLink().receiver.Lost(io.EOF)
 		}
 	case 4:
 		b := x.byte()
-		x.receive(invitation.Down{Welcome: &invitation.Welcome{Stamp: uint64(b)}})
+		x.receive(protocol.Down{Welcome: &protocol.Welcome{Stamp: uint64(b)}})
 	case 5:
 		n := x.notice()
-		x.receive(invitation.Down{Retell: &invitation.Retell{ID: n.ID, Side: n.Side}})
+		x.receive(protocol.Down{Retell: &protocol.Retell{ID: n.ID, Side: n.Side}})
 	case 6:
 		ctx, cancel := context.WithTimeout(x.ctx, time.Second)
 		_ = x.client.Logout(ctx)
@@ -143,7 +144,7 @@ func (x *fuzzRun) sessionStep() {
 	}
 }
 
-func (x *fuzzRun) receive(down invitation.Down) {
+func (x *fuzzRun) receive(down protocol.Down) {
 	if x.node.dials() > 0 {
 		x.node.lastLink().receiver.Receive(down)
 	}
@@ -154,8 +155,8 @@ func (x *fuzzRun) answer() {
 	if !ok {
 		return
 	}
-	a := invitation.Answer{RequestID: call.RequestID, ID: call.ID}
-	if call.Request == invitation.Send {
+	a := protocol.Answer{RequestID: call.RequestID, ID: call.ID}
+	if call.Request == protocol.Send {
 		a.ID = invitation.NewID("alice", "phone", call.Key)
 		x.ids = append(x.ids, a.ID)
 	}
@@ -165,16 +166,16 @@ func (x *fuzzRun) answer() {
 	}
 	if x.byte() < 100 {
 		n := x.notice()
-		if call.Request == invitation.Send {
+		if call.Request == protocol.Send {
 			n.ID, n.Side = a.ID, invitation.Caller
 		}
 		a.Notice = &n
 	}
-	x.receive(invitation.Down{Answer: &a})
+	x.receive(protocol.Down{Answer: &a})
 }
 
-func (x *fuzzRun) notice() invitation.Notice {
-	n := invitation.Notice{ID: invitation.ID{15: x.byte() % 8}, Side: invitation.Side(x.byte() % 4), Peer: "bob"}
+func (x *fuzzRun) notice() protocol.Notice {
+	n := protocol.Notice{ID: invitation.ID{15: x.byte() % 8}, Side: invitation.Side(x.byte() % 4), Peer: "bob"}
 	if b := x.byte(); b < 150 {
 		if id, ok := pick(x, x.ids); ok {
 			n.ID, n.Side = id, invitation.Caller

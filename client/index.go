@@ -3,7 +3,7 @@ package client
 import (
 	"sync"
 
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 )
 
 // keyed is a pointer to a value that has its own key. The key must not change while the value is in an index.
@@ -90,7 +90,7 @@ const keptBatch = 256
 type batches[T any] struct{ pool sync.Pool }
 
 var (
-	upBatches    batches[invitation.Up]
+	upBatches    batches[protocol.Up]
 	eventBatches batches[Event]
 )
 

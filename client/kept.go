@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -11,7 +12,7 @@ import (
 // The client does not report it as seen, so the caller is not told that it rings. It is dropped with its connection,
 // because the node offers it again on the next one.
 type keptOffer struct {
-	notice invitation.Notice
+	notice protocol.Notice
 	at     time.Duration // when it came
 }
 
@@ -21,7 +22,7 @@ func (o *keptOffer) over(now time.Duration) bool {
 }
 
 // noticeAt returns the offer with the time that remains.
-func (o *keptOffer) noticeAt(now time.Duration) *invitation.Notice {
+func (o *keptOffer) noticeAt(now time.Duration) *protocol.Notice {
 	n := o.notice
 	n.Remaining = max(n.Remaining-(now-o.at), 0)
 	return &n
@@ -36,7 +37,7 @@ func (c *Client) mustKeepOffers() bool {
 
 // keepOffer keeps an offer, unless MaxInvitations offers are already kept. A repeated offer keeps its place in the
 // order.
-func (c *Client) keepOffer(n *invitation.Notice) {
+func (c *Client) keepOffer(n *protocol.Notice) {
 	r, offer := c.writeLazy(), keptOffer{*n, c.now()}
 	if i := c.findKeptOffer(n.ID); i >= 0 {
 		r.kept[i] = offer

@@ -7,11 +7,12 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-func offerOf(id byte, remaining time.Duration) invitation.Notice {
-	return invitation.Notice{
+func offerOf(id byte, remaining time.Duration) protocol.Notice {
+	return protocol.Notice{
 		ID: invitation.ID{id}, Side: invitation.Callee, Peer: "bob",
 		Remote: invitation.RemoteInvitationReceived, Remaining: remaining,
 	}
@@ -39,7 +40,7 @@ func TestLateListener(t *testing.T) {
 				synctest.Wait()
 				f.client.OnEvent(nil)
 				canceled := offerOf(2, time.Minute)
-				for _, n := range []invitation.Notice{
+				for _, n := range []protocol.Notice{
 					offerOf(1, time.Minute), canceled, offerOf(3, time.Second), offerOf(1, time.Minute),
 				} {
 					f.link().notice(n)

@@ -3,6 +3,7 @@ package client
 import (
 	"testing"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -13,19 +14,19 @@ func TestSetKey(t *testing.T) {
 		f.wantErr(l.SetKey("order-17"), nil)
 		result := make(chan error, 1)
 		go func() { result <- l.Send(f.Context()) }()
-		first := f.wantRequest(invitation.Send)
+		first := f.wantRequest(protocol.Send)
 		if first.Key != "order-17" {
 			f.Errorf("sent with the key %q", first.Key)
 		}
 		f.wantErr(l.SetKey("other"), invitation.AlreadySent)
-		f.link().answer(invitation.Answer{RequestID: first.RequestID, Error: invitation.LimitExceeded})
+		f.link().answer(protocol.Answer{RequestID: first.RequestID, Error: invitation.LimitExceeded})
 		f.wantErr(<-result, invitation.LimitExceeded)
 		go func() { result <- l.Send(f.Context()) }()
-		again := f.wantRequest(invitation.Send)
+		again := f.wantRequest(protocol.Send)
 		if again.Key != "order-17" {
 			f.Errorf("sent again with the key %q", again.Key)
 		}
-		f.link().answer(invitation.Answer{RequestID: again.RequestID, ID: invitation.ID{1}})
+		f.link().answer(protocol.Answer{RequestID: again.RequestID, ID: invitation.ID{1}})
 		f.wantErr(<-result, nil)
 	})
 }
@@ -38,8 +39,8 @@ func TestKeyOfAnotherInvitation(t *testing.T) {
 		f.wantErr(l.SetKey("room-42"), nil)
 		result := make(chan error, 1)
 		go func() { result <- l.Send(f.Context()) }()
-		f.link().answer(invitation.Answer{
-			RequestID: f.wantRequest(invitation.Send).RequestID, ID: invitation.ID{1}, Notice: &invitation.Notice{
+		f.link().answer(protocol.Answer{
+			RequestID: f.wantRequest(protocol.Send).RequestID, ID: invitation.ID{1}, Notice: &protocol.Notice{
 				ID: invitation.ID{1}, Side: invitation.Caller, Peer: "bob", Local: invitation.LocalAcceptedByRemote,
 				Response: "yes", Verdict: true,
 			},

@@ -14,6 +14,7 @@ import (
 
 	"github.com/gobwas/ws"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -45,7 +46,7 @@ func (n *pingedNode) serve(t *testing.T, conn net.Conn) {
 
 // ring sends an offer, which stays live because the node never ends it.
 func (n *pingedNode) ring(state invitation.RemoteState, settled bool) {
-	n.peer.Load().send(invitation.Down{Notice: &invitation.Notice{
+	n.peer.Load().send(protocol.Down{Notice: &protocol.Notice{
 		ID: invitation.ID{1}, Side: invitation.Callee, Peer: "bob", Remote: state, Settled: settled,
 	}})
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/device"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -25,8 +26,8 @@ type LocalInvitation struct {
 	important bool
 	overdue   bool // the client has slept for longer than the time for a response (sleep.go)
 
-	profile         *invitation.Profile  // see SetProfile
-	adds            *invitation.Addition // nil: it does not lead into a group call
+	profile         *invitation.Profile // see SetProfile
+	adds            *protocol.Addition  // nil: it does not lead into a group call
 	onCalleeOffline func(offline bool)
 }
 
@@ -185,9 +186,9 @@ func (l *LocalInvitation) beginSend() (*waiter, error) {
 }
 
 // newSend returns the request that sends the invitation.
-func (l *LocalInvitation) newSend() invitation.Call {
-	call := invitation.Call{
-		Request: invitation.Send, Key: l.key, Callee: l.peer, Content: l.content, ChannelID: l.channelID, Timers: l.limits(),
+func (l *LocalInvitation) newSend() protocol.Call {
+	call := protocol.Call{
+		Request: protocol.Send, Key: l.key, Callee: l.peer, Content: l.content, ChannelID: l.channelID, Timers: l.limits(),
 		Important: l.important, Video: l.video, Profile: l.profile.OrZero(), Adds: l.adds,
 	}
 	if l.group != nil {
@@ -198,7 +199,7 @@ func (l *LocalInvitation) newSend() invitation.Call {
 
 // updateCalleeOffline copies CalleeOffline from a notice that the machine has handled, and queues an event for a
 // change.
-func (l *LocalInvitation) updateCalleeOffline(n *invitation.Notice) {
+func (l *LocalInvitation) updateCalleeOffline(n *protocol.Notice) {
 	state := l.machine.State()
 	offline := state == invitation.LocalSentToRemote && n.CalleeOffline
 	if offline == l.offline {
@@ -238,7 +239,7 @@ func (c *Client) checkSend(l *LocalInvitation) error {
 	if l.list != nil || l.machine.State() != invitation.LocalIdle {
 		return nil // the machine returns the right error
 	}
-	terms := invitation.Terms{
+	terms := protocol.Terms{
 		Caller: c.user, Callee: l.peer, Content: l.content, ChannelID: l.channelID, Timers: l.limits(),
 	}
 	if err := checkTerms(&terms); err != nil {
@@ -299,9 +300,9 @@ func (l *LocalInvitation) withdraw(elsewhere bool) invitation.CallError {
 	}
 	if l.cancel == nil {
 		l.cancel = &pending{inv: &l.common}
-		l.cancel.call.Request, l.cancel.call.Elsewhere = invitation.Cancel, elsewhere
+		l.cancel.call.Request, l.cancel.call.Elsewhere = protocol.Cancel, elsewhere
 	}
-	if out.Request == invitation.Cancel {
+	if out.Request == protocol.Cancel {
 		l.c.sendDeferredCancel(&l.common)
 	} else { // the timer calls dropCanceledSend, because the callers of withdraw expect the invitation to stay live
 		l.c.armTimer(l.c.now())

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -46,9 +47,9 @@ func TestCloseEndsLoginAtOnce(t *testing.T) {
 // The node may answer a login before or after the carrier's Dial returns. In both cases Login returns without further
 // delay, and Dial is not canceled.
 func TestLoginEndsWithTheAnswer(t *testing.T) {
-	for want, answer := range map[error]invitation.Down{
-		nil:                        {Welcome: &invitation.Welcome{Stamp: 1}},
-		invitation.EndUnauthorized: {Ending: &invitation.Ending{End: invitation.EndUnauthorized}},
+	for want, answer := range map[error]protocol.Down{
+		nil:                        {Welcome: &protocol.Welcome{Stamp: 1}},
+		invitation.EndUnauthorized: {Ending: &protocol.Ending{End: invitation.EndUnauthorized}},
 	} {
 		for _, after := range []time.Duration{time.Second, 3 * time.Second} {
 			synctest.Test(t, func(t *testing.T) {

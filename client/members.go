@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/ringfleet/ringfleet/internal/core/call/side"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -45,7 +46,7 @@ func (c *Client) CallOpen(ctx context.Context, callees []invitation.User, option
 	call := p.add(g.commons()...)
 	call.adds, g.sent = slices.Clone(g.members), true
 	for _, l := range g.members {
-		l.adds = &invitation.Addition{Open: true}
+		l.adds = &protocol.Addition{Open: true}
 		l.branch.leg.BeginOpen(g.name)
 	}
 	return call.afterSend(ctx, g.send(ctx, slices.Clone(g.members)))
@@ -67,7 +68,7 @@ func (c *Client) unsupported(p *pending) bool {
 func (c *Client) rejectUnsupported() {
 	for _, p := range c.sortedPending() {
 		if c.unsupported(p) && p.call.Resumed == nil {
-			c.receiveSendAnswer(p, &invitation.Answer{
+			c.receiveSendAnswer(p, &protocol.Answer{
 				Error: invitation.Forbidden, Refusal: invitation.GroupsUnsupported.Refusal(),
 			})
 		}
@@ -76,7 +77,7 @@ func (c *Client) rejectUnsupported() {
 
 // SetAddition makes the invitation lead into a group call, with terms that a node has prepared. It is for the node's own
 // API; apps use [Call.Add]. After Send it returns ALREADY_SENT and changes nothing.
-func (l *LocalInvitation) SetAddition(a *invitation.Addition) error {
+func (l *LocalInvitation) SetAddition(a *protocol.Addition) error {
 	return l.set(func() { l.adds = a })
 }
 

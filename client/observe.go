@@ -3,6 +3,7 @@ package client
 import (
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -75,9 +76,9 @@ type Observation struct {
 	RemoteCode  invitation.RemoteError
 	Reason      invitation.Reason
 
-	Request   invitation.Request
+	Request   protocol.Request
 	Err       error
-	Notice    *invitation.Notice // not to be changed
+	Notice    *protocol.Notice // not to be changed
 	Word      invitation.Word
 	Event     EventKind
 	Violation Violation
@@ -109,7 +110,7 @@ func (c *Client) observeEvent(inv *common, ev Event) {
 	}
 }
 
-func (c *Client) observeViolation(inv *common, v Violation, n *invitation.Notice) {
+func (c *Client) observeViolation(inv *common, v Violation, n *protocol.Notice) {
 	if v != NoViolation && c.options.Observer != nil {
 		c.observe(inv, Observation{Step: StepViolation, Violation: v, Notice: n})
 	}
@@ -117,7 +118,7 @@ func (c *Client) observeViolation(inv *common, v Violation, n *invitation.Notice
 
 // violation checks a notice before the machine handles it. It reports no violation if the node has lost the invitation,
 // or if the node contradicts an outcome that the client decided alone.
-func (inv *common) violation(n *invitation.Notice) Violation {
+func (inv *common) violation(n *protocol.Notice) Violation {
 	if inv.endedLocally || n.Settled && n.Reason == invitation.OutcomeForgotten {
 		return NoViolation
 	}
@@ -127,7 +128,7 @@ func (inv *common) violation(n *invitation.Notice) Violation {
 	return inv.remote.violation(n)
 }
 
-func (l *LocalInvitation) violation(n *invitation.Notice) Violation {
+func (l *LocalInvitation) violation(n *protocol.Notice) Violation {
 	state := l.machine.State()
 	switch {
 	case state.Terminal() && !n.Local.Terminal():
@@ -144,7 +145,7 @@ func (l *LocalInvitation) violation(n *invitation.Notice) Violation {
 	return NoViolation
 }
 
-func (r *RemoteInvitation) violation(n *invitation.Notice) Violation {
+func (r *RemoteInvitation) violation(n *protocol.Notice) Violation {
 	state := r.machine.State()
 	switch {
 	case state.Terminal() && !n.Remote.Terminal() && n.Remote != invitation.RemoteAcceptSentToLocal:

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -13,43 +14,43 @@ import (
 func TestViolations(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		l := f.sendInvitation()
-		f.noticeLocal(l, invitation.Notice{Local: invitation.LocalReceivedByRemote})
+		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalReceivedByRemote})
 		f.wantViolations()
-		f.noticeLocal(l, invitation.Notice{Local: invitation.LocalSentToRemote})
+		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalSentToRemote})
 		f.wantViolations(BackwardState)
-		f.noticeLocal(l, invitation.Notice{Local: invitation.LocalRefusedByRemote, Verdict: true})
-		f.noticeLocal(l, invitation.Notice{Local: invitation.LocalRefusedByRemote, Verdict: true})
+		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalRefusedByRemote, Verdict: true})
+		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalRefusedByRemote, Verdict: true})
 		f.wantViolations()
-		f.noticeLocal(l, invitation.Notice{Local: invitation.LocalCanceled, Verdict: true})
+		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalCanceled, Verdict: true})
 		f.wantViolations(OtherEnding)
-		f.noticeLocal(l, invitation.Notice{Local: invitation.LocalReceivedByRemote})
+		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalReceivedByRemote})
 		f.wantViolations(BackwardState)
 		f.wantEvents(LocalInvitationReceivedByPeer, LocalInvitationRefused)
 
-		f.noticeLocal(f.sendInvitation(), invitation.Notice{Local: invitation.LocalAcceptedByRemote, Verdict: true})
+		f.noticeLocal(f.sendInvitation(), protocol.Notice{Local: invitation.LocalAcceptedByRemote, Verdict: true})
 		f.wantViolations(AcceptedUnconfirmed)
 		f.wantEvents(LocalInvitationAccepted)
 		f.link().takeSent()
 
 		r := f.receiveInvitation("1")
-		f.noticeRemote(r, invitation.Notice{Remote: invitation.RemoteAccepted})
+		f.noticeRemote(r, protocol.Notice{Remote: invitation.RemoteAccepted})
 		f.wantViolations(AcceptedUnasked)
 		f.wantEvents()
-		f.noticeRemote(r, invitation.Notice{Remote: invitation.RemoteCanceled})
+		f.noticeRemote(r, protocol.Notice{Remote: invitation.RemoteCanceled})
 		f.wantViolations()
-		f.noticeRemote(r, invitation.Notice{Remote: invitation.RemoteInvitationReceived})
+		f.noticeRemote(r, protocol.Notice{Remote: invitation.RemoteInvitationReceived})
 		f.wantViolations(OfferAfterEnd)
-		f.noticeRemote(r, invitation.Notice{Remote: invitation.RemoteAcceptSentToLocal})
+		f.noticeRemote(r, protocol.Notice{Remote: invitation.RemoteAcceptSentToLocal})
 		f.wantViolations(BackwardState)
-		f.noticeRemote(r, invitation.Notice{Remote: invitation.RemoteAccepted})
+		f.noticeRemote(r, protocol.Notice{Remote: invitation.RemoteAccepted})
 		f.wantViolations(OtherEnding)
 		f.wantEvents(RemoteInvitationCanceled)
 
-		f.link().notice(invitation.Notice{ID: invitation.ID{5}, Side: invitation.Callee, Remote: invitation.RemoteCanceled})
+		f.link().notice(protocol.Notice{ID: invitation.ID{5}, Side: invitation.Callee, Remote: invitation.RemoteCanceled})
 		f.wantViolations(UnshownEnding)
 		f.wantEvents()
 
-		forgotten := invitation.ForgottenNotice(l.ID(), invitation.Caller)
+		forgotten := protocol.ForgottenNotice(l.ID(), invitation.Caller)
 		f.link().notice(forgotten) // no violation: a node may lose an invitation
 		f.wantViolations()
 	})
@@ -59,8 +60,8 @@ func TestObserverSeesEveryStep(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		f.observed = nil
 		l := f.sendInvitation()
-		f.noticeLocal(l, invitation.Notice{Local: invitation.LocalReceivedByRemote, Confirm: "desk"})
-		f.noticeLocal(l, invitation.Notice{Local: invitation.LocalAcceptedByRemote, Verdict: true})
+		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalReceivedByRemote, Confirm: "desk"})
+		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalAcceptedByRemote, Verdict: true})
 		synctest.Wait()
 		var got []string
 		for _, o := range f.observed {

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -27,8 +28,8 @@ func TestCalleeOffline(t *testing.T) {
 			}
 			told = nil
 		}
-		sent := func(offline bool) invitation.Notice {
-			return invitation.Notice{Local: invitation.LocalSentToRemote, CalleeOffline: offline}
+		sent := func(offline bool) protocol.Notice {
+			return protocol.Notice{Local: invitation.LocalSentToRemote, CalleeOffline: offline}
 		}
 		l := listen()
 		want(l, false)
@@ -39,7 +40,7 @@ func TestCalleeOffline(t *testing.T) {
 		want(l, false, "offline false")
 		f.noticeLocal(l, sent(true))
 		want(l, true, "offline true")
-		f.noticeLocal(l, invitation.Notice{Local: invitation.LocalReceivedByRemote})
+		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalReceivedByRemote})
 		want(l, false, "offline false", "LocalInvitationReceivedByPeer")
 		f.noticeLocal(l, sent(true)) // a late notice
 		want(l, false)
@@ -47,7 +48,7 @@ func TestCalleeOffline(t *testing.T) {
 		l = listen()
 		f.noticeLocal(l, sent(true))
 		want(l, true, "offline true")
-		f.noticeLocal(l, invitation.Notice{Local: invitation.LocalFailure, Reason: invitation.CalleeOffline, Verdict: true})
+		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalFailure, Reason: invitation.CalleeOffline, Verdict: true})
 		f.noticeLocal(l, sent(true))
 		want(l, false, "LocalInvitationFailure")
 		f.events.kinds()

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/call/side"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -47,7 +48,7 @@ func (p *phone) newStep() *side.Step { return &side.Step{Now: p.now()} }
 // apply does what the machine has asked for in a step.
 func (p *phone) apply(s *side.Step) {
 	for _, t := range s.Frames {
-		p.c.send(invitation.Up{Talk: t})
+		p.c.send(protocol.Up{Talk: t})
 	}
 	if at := p.device.Deadline(); at != 0 {
 		p.c.armTimer(time.Duration(at - 1))
@@ -93,7 +94,7 @@ func (p *phone) tick() {
 	}
 }
 
-func (p *phone) receive(t *invitation.Talk) {
+func (p *phone) receive(t *protocol.Talk) {
 	if t.Peer != nil && !p.mail.wants(t.Peer.Text) {
 		return
 	}

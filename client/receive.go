@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/device"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -22,7 +23,7 @@ func (c *Client) applyOutput(inv *common, out device.Output) {
 	if out.Word.Kind == invitation.WordConfirmed && inv.local.group != nil && !inv.local.group.open {
 		inv.local.group.cancelOthers(inv.local)
 	}
-	if out.Request == invitation.Cancel {
+	if out.Request == protocol.Cancel {
 		c.sendDeferredCancel(inv)
 	}
 	if out.Event != device.NoEvent {
@@ -51,7 +52,7 @@ const minReportInterval = 250 * time.Millisecond
 func (c *Client) sendReport(inv *common, w invitation.Word) {
 	if inv == nil {
 		c.observeReport(nil, w)
-		c.send(invitation.Up{Word: &w})
+		c.send(protocol.Up{Word: &w})
 		return
 	}
 	now := c.now()
@@ -60,7 +61,7 @@ func (c *Client) sendReport(inv *common, w invitation.Word) {
 	}
 	inv.reported, inv.reportedOn, inv.reportedAt = w.Kind, c.dials, now
 	c.observeReport(inv, w)
-	c.send(invitation.Up{Word: &w})
+	c.send(protocol.Up{Word: &w})
 }
 
 func (c *Client) observeReport(inv *common, w invitation.Word) {
@@ -70,7 +71,7 @@ func (c *Client) observeReport(inv *common, w invitation.Word) {
 }
 
 // receiveNotice handles a notice that the node sent by itself.
-func (c *Client) receiveNotice(n *invitation.Notice) {
+func (c *Client) receiveNotice(n *protocol.Notice) {
 	inv := c.byID.get(n.ID)
 	if c.options.Observer != nil {
 		c.observe(inv, Observation{Step: StepNoticed, Notice: n})
@@ -90,7 +91,7 @@ func (c *Client) receiveNotice(n *invitation.Notice) {
 }
 
 // applyNotice steps inv's machine, and updates what depends on its state.
-func (c *Client) applyNotice(inv *common, n *invitation.Notice) {
+func (c *Client) applyNotice(inv *common, n *protocol.Notice) {
 	inv.awaitsNotice = false
 	if n.PeerProfile != (invitation.Profile{}) && n.PeerProfile != inv.peerProfile.OrZero() {
 		inv.peerProfile = new(n.PeerProfile)
@@ -117,7 +118,7 @@ func (c *Client) applyNotice(inv *common, n *invitation.Notice) {
 }
 
 // receiveOffer handles a notice of an incoming invitation that the client does not know.
-func (c *Client) receiveOffer(n *invitation.Notice) {
+func (c *Client) receiveOffer(n *protocol.Notice) {
 	if w, ok := c.finalReports.find(n.ID, invitation.Callee); ok {
 		if !n.Remote.Terminal() {
 			c.observeViolation(nil, OfferAfterEnd, n)
@@ -148,7 +149,7 @@ func (c *Client) receiveOffer(n *invitation.Notice) {
 }
 
 // admitOffer shows a new offer if the client can take it. With keep, it keeps the offer for later instead.
-func (c *Client) admitOffer(n *invitation.Notice, keep bool) {
+func (c *Client) admitOffer(n *protocol.Notice, keep bool) {
 	if keep || c.loggingOut || n.ID.IsZero() || !c.hasRoom() {
 		if keep {
 			c.keepOffer(n)
@@ -171,7 +172,7 @@ func (c *Client) admitOffer(n *invitation.Notice, keep bool) {
 // earlier process with the same device id sent it, or the client has dropped it. The client acknowledges the
 // invitation's outcome, because the node would otherwise repeat it for the whole linger. If a send is unanswered, the
 // notice may be about that send.
-func (c *Client) receiveUnknownLocal(n *invitation.Notice) {
+func (c *Client) receiveUnknownLocal(n *protocol.Notice) {
 	if n.Settled || n.ID.IsZero() {
 		return
 	}
@@ -188,7 +189,7 @@ func (c *Client) receiveUnknownLocal(n *invitation.Notice) {
 func (c *Client) resendSends() bool {
 	found := false
 	for _, p := range c.sortedPending() {
-		if p.call.Request != invitation.Send || p.call.Resumed != nil {
+		if p.call.Request != protocol.Send || p.call.Resumed != nil {
 			continue
 		}
 		found = true
@@ -200,7 +201,7 @@ func (c *Client) resendSends() bool {
 }
 
 // receiveAnswer handles the answer to a request.
-func (c *Client) receiveAnswer(a *invitation.Answer) {
+func (c *Client) receiveAnswer(a *protocol.Answer) {
 	p := c.pending.get(a.RequestID)
 	if p == nil || a.RequestID != p.call.RequestID {
 		return // a second answer to a request that was sent twice
@@ -217,7 +218,7 @@ func (c *Client) receiveAnswer(a *invitation.Answer) {
 	switch {
 	case p.call.Resumed != nil:
 		c.receiveResumedAnswer(p, a)
-	case p.call.Request == invitation.Send:
+	case p.call.Request == protocol.Send:
 		c.receiveSendAnswer(p, a)
 	case p.inv != nil:
 		c.receiveInvitationAnswer(p, a)
@@ -241,8 +242,8 @@ func (c *Client) receiveAnswer(a *invitation.Answer) {
 // retryable reports whether to repeat a request that was answered with err. A user cannot withdraw a cancel, accept or
 // refuse, so these are repeated. A send or a query is repeated only on UNAVAILABLE, and while a method waits for it.
 func (p *pending) retryable(err invitation.CallError) bool {
-	takenBack := p.call.Request == invitation.Send && p.call.Resumed == nil ||
-		p.call.Request == invitation.Query && p.inv == nil
+	takenBack := p.call.Request == protocol.Send && p.call.Resumed == nil ||
+		p.call.Request == protocol.Query && p.inv == nil
 	if takenBack {
 		return err == invitation.Unavailable && p.waiters != nil
 	}
@@ -250,7 +251,7 @@ func (p *pending) retryable(err invitation.CallError) bool {
 }
 
 // receiveSendAnswer handles the answer to a send.
-func (c *Client) receiveSendAnswer(p *pending, a *invitation.Answer) {
+func (c *Client) receiveSendAnswer(p *pending, a *protocol.Answer) {
 	inv, code := p.inv, a.Error
 	if code == invitation.OK && a.ID.IsZero() {
 		code = invitation.AlreadyEnd // OK without an id: no notice can follow
@@ -263,7 +264,7 @@ func (c *Client) receiveSendAnswer(p *pending, a *invitation.Answer) {
 	case hasNotice && (a.Notice.Local.Terminal() || code == invitation.OK && a.Notice.Local != invitation.LocalIdle):
 		c.applyNotice(inv, a.Notice)
 	case code == invitation.OK:
-		c.applyNotice(inv, &invitation.Notice{
+		c.applyNotice(inv, &protocol.Notice{
 			ID: a.ID, Side: invitation.Caller, Peer: inv.peer, Local: invitation.LocalSentToRemote,
 		})
 	}
@@ -280,10 +281,10 @@ func (c *Client) receiveSendAnswer(p *pending, a *invitation.Answer) {
 }
 
 // receiveInvitationAnswer handles the answer to a request about an invitation that has an id.
-func (c *Client) receiveInvitationAnswer(p *pending, a *invitation.Answer) {
+func (c *Client) receiveInvitationAnswer(p *pending, a *protocol.Answer) {
 	inv, code := p.inv, a.Error
 	switch {
-	case code == invitation.AlreadyEnd && p.call.Request == invitation.Query && c.ignoreNotFound(inv):
+	case code == invitation.AlreadyEnd && p.call.Request == protocol.Query && c.ignoreNotFound(inv):
 		// The notice with the outcome may still arrive.
 		c.resolve(p, nil)
 		inv.awaitsNotice = true
@@ -292,7 +293,7 @@ func (c *Client) receiveInvitationAnswer(p *pending, a *invitation.Answer) {
 	case code != invitation.NotFound:
 	case inv.terminal():
 		code = invitation.AlreadyEnd // it was settled, and the node has dropped it
-	case p.call.Request == invitation.Query && c.ignoreNotFound(inv):
+	case p.call.Request == protocol.Query && c.ignoreNotFound(inv):
 		c.resolve(p, nil)
 		c.resendState(inv)
 		inv.awaitsNotice = true
@@ -306,14 +307,14 @@ func (c *Client) receiveInvitationAnswer(p *pending, a *invitation.Answer) {
 		c.applyNotice(inv, n)
 	}
 	over := code == invitation.AlreadyEnd || code == invitation.NotFound
-	if code == invitation.AlreadyEnd && inv.terminal() && p.call.Request != invitation.Cancel &&
-		p.call.Request != invitation.Query {
+	if code == invitation.AlreadyEnd && inv.terminal() && p.call.Request != protocol.Cancel &&
+		p.call.Request != protocol.Query {
 		code = inv.impliedAnswer(p.call.Request) // the node has dropped the invitation, and with it the first answer
 	}
 	switch {
-	case p.call.Request == invitation.Query && over && inv.list == &c.live:
+	case p.call.Request == protocol.Query && over && inv.list == &c.live:
 		c.applyOutput(inv, inv.machine().Forget()) // no notice with the outcome came
-	case p.call.Request == invitation.Query:
+	case p.call.Request == protocol.Query:
 	case code != invitation.OK:
 		c.applyOutput(inv, inv.machine().Rejected(code))
 	}
@@ -323,7 +324,7 @@ func (c *Client) receiveInvitationAnswer(p *pending, a *invitation.Answer) {
 	}
 	err, awaited := callError(code, a.RetryAfter, a.Refusal), p.waiters != nil
 	c.resolve(p, err)
-	if err != nil && !awaited && !inv.terminal() && p.call.Request != invitation.Query && !p.call.Elsewhere {
+	if err != nil && !awaited && !inv.terminal() && p.call.Request != protocol.Query && !p.call.Elsewhere {
 		c.emitRejected(inv, err)
 	}
 }

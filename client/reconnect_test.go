@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -39,7 +40,7 @@ func TestReconnect(t *testing.T) {
 		if !f.client.Connected() || f.node.dials() != before+1 {
 			f.Fatalf("without a connection: %d dials, connected %v", f.node.dials()-before, f.client.Connected())
 		}
-		f.noticeLocal(l, invitation.Notice{Local: invitation.LocalReceivedByRemote})
+		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalReceivedByRemote})
 		f.wantEvents(LocalInvitationReceivedByPeer)
 		f.link().end(invitation.EndLoggedOut)
 		f.client.Reconnect()
@@ -88,7 +89,7 @@ func TestReconnectDuringAnAttempt(t *testing.T) {
 			}
 			time.Sleep(400 * time.Millisecond)
 		}
-		f.link().receiver.Receive(invitation.Down{Welcome: &invitation.Welcome{Stamp: 9}})
+		f.link().receiver.Receive(protocol.Down{Welcome: &protocol.Welcome{Stamp: 9}})
 		if !f.client.Connected() {
 			f.Fatal("the last attempt was given up")
 		}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -142,11 +143,11 @@ func (c *Client) sendReportNow(inv *common, w invitation.Word) {
 		return
 	}
 	c.observeReport(inv, w)
-	c.send(invitation.Up{Word: &w})
+	c.send(protocol.Up{Word: &w})
 }
 
 // receiveRetell handles the node's request for the state of one invitation.
-func (c *Client) receiveRetell(r *invitation.Retell) {
+func (c *Client) receiveRetell(r *protocol.Retell) {
 	inv := c.byID.get(r.ID)
 	switch {
 	case inv == nil:
@@ -168,7 +169,7 @@ func (c *Client) receiveRetell(r *invitation.Retell) {
 
 // receiveUnknownRetell answers for an invitation that the client does not keep. It sends the final report if the client
 // remembers it. Otherwise it repeats the unanswered sends, because one of them may be this invitation.
-func (c *Client) receiveUnknownRetell(r *invitation.Retell) {
+func (c *Client) receiveUnknownRetell(r *protocol.Retell) {
 	if w, ok := c.finalReports.find(r.ID, r.Side); ok {
 		c.sendReport(nil, w)
 		return
@@ -177,7 +178,7 @@ func (c *Client) receiveUnknownRetell(r *invitation.Retell) {
 		return
 	}
 	for _, p := range c.sortedPending() {
-		if p.call.Request == invitation.Send && p.call.Resumed == nil {
+		if p.call.Request == protocol.Send && p.call.Resumed == nil {
 			c.resend(p)
 		}
 	}
@@ -212,7 +213,7 @@ func (c *Client) recoveryReport(inv *common, w invitation.Word) invitation.Word 
 		return inv.stateReport()
 	}
 	for p := range c.pending.all {
-		if p.inv == inv && p.call.Request == invitation.Accept {
+		if p.inv == inv && p.call.Request == protocol.Accept {
 			return w // the accept is unanswered, so resend repeats it
 		}
 	}
@@ -232,7 +233,7 @@ func (c *Client) resendState(inv *common) {
 func (c *Client) resendRequests(inv *common) {
 	var requests []*pending // only these are sorted, because a node may ask about each of thousands of invitations
 	for p := range c.pending.all {
-		if p.inv == inv && p.call.Request != invitation.Send && p.call.Request != invitation.Query {
+		if p.inv == inv && p.call.Request != protocol.Send && p.call.Request != protocol.Query {
 			requests = append(requests, p)
 		}
 	}
@@ -244,7 +245,7 @@ func (c *Client) resendRequests(inv *common) {
 
 // receiveResumedAnswer handles the answer to resumeSend's request. An error does not end the invitation, because a
 // notice or a Retell follows, or the audit finds the outcome.
-func (c *Client) receiveResumedAnswer(p *pending, a *invitation.Answer) {
+func (c *Client) receiveResumedAnswer(p *pending, a *protocol.Answer) {
 	inv := p.inv
 	c.resolve(p, nil)
 	if n := a.Notice; n != nil && n.Side == invitation.Caller && n.ID == inv.id() && n.Local != invitation.LocalIdle {

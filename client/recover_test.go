@@ -10,16 +10,17 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // wantResend checks that the request `again` repeats the request `first`, in the form for a node that may have received
 // the first one.
-func (f *fixture) wantResend(again, first *invitation.Call) {
+func (f *fixture) wantResend(again, first *protocol.Call) {
 	f.Helper()
 	plain := *again
 	plain.Resumed = nil
-	if again.Resumed == nil || *again.Resumed != (invitation.Resumed{}) || plain != *first {
+	if again.Resumed == nil || *again.Resumed != (protocol.Resumed{}) || plain != *first {
 		f.Fatalf("repeated %+v with %+v, was %+v", again, again.Resumed, first)
 	}
 }
@@ -32,7 +33,7 @@ func (f *fixture) reconnect() {
 }
 
 func (f *fixture) askForReport(id invitation.ID, side invitation.Side) {
-	f.link().receiver.Receive(invitation.Down{Retell: &invitation.Retell{ID: id, Side: side}})
+	f.link().receiver.Receive(protocol.Down{Retell: &protocol.Retell{ID: id, Side: side}})
 	synctest.Wait()
 }
 
@@ -54,57 +55,57 @@ var callers = []struct {
 	name   string
 	reach  func(w *fixture, l *LocalInvitation)
 	report invitation.Word // without id and side
-	again  *invitation.Resumed
+	again  *protocol.Resumed
 }{
 	{
 		"sent",
 		func(w *fixture, l *LocalInvitation) {
-			w.noticeLocal(l, invitation.Notice{Local: invitation.LocalSentToRemote, Remaining: 30 * time.Second})
+			w.noticeLocal(l, protocol.Notice{Local: invitation.LocalSentToRemote, Remaining: 30 * time.Second})
 		},
 		invitation.Word{Kind: invitation.WordSent, Remaining: 28 * time.Second},
-		&invitation.Resumed{Local: invitation.LocalSentToRemote, Remaining: 28 * time.Second},
+		&protocol.Resumed{Local: invitation.LocalSentToRemote, Remaining: 28 * time.Second},
 	}, {
 		"sent, overdue",
 		func(w *fixture, l *LocalInvitation) {
-			w.noticeLocal(l, invitation.Notice{Local: invitation.LocalSentToRemote, Remaining: time.Second})
+			w.noticeLocal(l, protocol.Notice{Local: invitation.LocalSentToRemote, Remaining: time.Second})
 		},
 		invitation.Word{Kind: invitation.WordSent, Remaining: time.Millisecond},
-		&invitation.Resumed{Local: invitation.LocalSentToRemote, Remaining: time.Millisecond},
+		&protocol.Resumed{Local: invitation.LocalSentToRemote, Remaining: time.Millisecond},
 	}, {
 		"received",
 		func(w *fixture, l *LocalInvitation) {
-			w.noticeLocal(l, invitation.Notice{Local: invitation.LocalReceivedByRemote, Remaining: time.Hour})
+			w.noticeLocal(l, protocol.Notice{Local: invitation.LocalReceivedByRemote, Remaining: time.Hour})
 		},
 		invitation.Word{Kind: invitation.WordSent, Remaining: invitation.MaxTimer},
-		&invitation.Resumed{Local: invitation.LocalReceivedByRemote, Remaining: invitation.MaxTimer},
+		&protocol.Resumed{Local: invitation.LocalReceivedByRemote, Remaining: invitation.MaxTimer},
 	}, {
 		"confirmed",
 		func(w *fixture, l *LocalInvitation) {
-			w.noticeLocal(l, invitation.Notice{
+			w.noticeLocal(l, protocol.Notice{
 				Local: invitation.LocalReceivedByRemote, Confirm: "desk", Remaining: 15 * time.Second,
 			})
 		},
 		invitation.Word{Kind: invitation.WordConfirmed, Named: "desk"},
-		&invitation.Resumed{Local: invitation.LocalReceivedByRemote, Remaining: 13 * time.Second, Confirmed: "desk"},
+		&protocol.Resumed{Local: invitation.LocalReceivedByRemote, Remaining: 13 * time.Second, Confirmed: "desk"},
 	}, {
 		"accepted",
 		func(w *fixture, l *LocalInvitation) {
-			w.noticeLocal(l, invitation.Notice{Local: invitation.LocalReceivedByRemote, Confirm: "desk"})
-			w.noticeLocal(l, invitation.Notice{Local: invitation.LocalAcceptedByRemote, Verdict: true})
+			w.noticeLocal(l, protocol.Notice{Local: invitation.LocalReceivedByRemote, Confirm: "desk"})
+			w.noticeLocal(l, protocol.Notice{Local: invitation.LocalAcceptedByRemote, Verdict: true})
 		},
 		invitation.Word{Kind: invitation.WordDone, Local: invitation.LocalAcceptedByRemote},
 		nil,
 	}, {
 		"canceled",
 		func(w *fixture, l *LocalInvitation) {
-			w.noticeLocal(l, invitation.Notice{Local: invitation.LocalCanceled, Verdict: true})
+			w.noticeLocal(l, protocol.Notice{Local: invitation.LocalCanceled, Verdict: true})
 		},
 		invitation.Word{Kind: invitation.WordDone, Local: invitation.LocalCanceled},
 		nil,
 	}, {
 		"settled",
 		func(w *fixture, l *LocalInvitation) {
-			w.noticeLocal(l, invitation.Notice{Local: invitation.LocalRefusedByRemote, Verdict: true, Settled: true})
+			w.noticeLocal(l, protocol.Notice{Local: invitation.LocalRefusedByRemote, Verdict: true, Settled: true})
 		},
 		invitation.Word{Kind: invitation.WordDone, Local: invitation.LocalRefusedByRemote},
 		nil,
@@ -120,9 +121,9 @@ func TestCallerTellsWhatTheNodeForgot(t *testing.T) {
 					l.SetContent("lunch?"), l.SetChannelID("room 1"), l.SetTimers(invitation.Timers{Expire: time.Minute}),
 				), nil)
 				go func() { _ = l.Send(f.Context()) }()
-				first := f.wantRequest(invitation.Send)
+				first := f.wantRequest(protocol.Send)
 				id := invitation.NewID("alice", "phone", first.Key)
-				f.link().answer(invitation.Answer{RequestID: first.RequestID, ID: id})
+				f.link().answer(protocol.Answer{RequestID: first.RequestID, ID: id})
 				tt.reach(f, l)
 				time.Sleep(2 * time.Second)
 				synctest.Wait()
@@ -161,7 +162,7 @@ func TestCallerTellsWhatTheNodeForgot(t *testing.T) {
 	}
 }
 
-func split(sent []invitation.Up) (calls []*invitation.Call, reports []invitation.Word) {
+func split(sent []protocol.Up) (calls []*protocol.Call, reports []invitation.Word) {
 	for _, up := range sent {
 		switch {
 		case up.Call != nil:
@@ -178,38 +179,38 @@ var callees = []struct {
 	name   string
 	reach  func(w *fixture, r *RemoteInvitation)
 	report invitation.Word
-	calls  []invitation.Request // that are repeated
+	calls  []protocol.Request // that are repeated
 }{
 	{
 		"ringing",
 		func(w *fixture, r *RemoteInvitation) {
-			w.noticeRemote(r, invitation.Notice{Remote: invitation.RemoteInvitationReceived, Remaining: time.Minute})
+			w.noticeRemote(r, protocol.Notice{Remote: invitation.RemoteInvitationReceived, Remaining: time.Minute})
 		},
 		invitation.Word{Kind: invitation.WordSeen, Remaining: 59 * time.Second},
 		nil,
 	}, {
 		"ringing, overdue",
 		func(w *fixture, r *RemoteInvitation) {
-			w.noticeRemote(r, invitation.Notice{Remote: invitation.RemoteInvitationReceived, Remaining: 500 * time.Millisecond})
+			w.noticeRemote(r, protocol.Notice{Remote: invitation.RemoteInvitationReceived, Remaining: 500 * time.Millisecond})
 			time.Sleep(600 * time.Millisecond)
-			w.noticeRemote(r, invitation.Notice{Remote: invitation.RemoteInvitationReceived}) // it is about to end
+			w.noticeRemote(r, protocol.Notice{Remote: invitation.RemoteInvitationReceived}) // it is about to end
 		},
 		invitation.Word{Kind: invitation.WordSeen, Remaining: time.Millisecond},
 		nil,
 	}, {
 		"refusing",
 		func(w *fixture, r *RemoteInvitation) {
-			w.noticeRemote(r, invitation.Notice{Remote: invitation.RemoteInvitationReceived, Remaining: time.Minute})
+			w.noticeRemote(r, protocol.Notice{Remote: invitation.RemoteInvitationReceived, Remaining: time.Minute})
 			go func() { _ = r.Refuse(w.Context(), "busy") }()
 		},
 		invitation.Word{Kind: invitation.WordSeen, Remaining: 59 * time.Second},
-		[]invitation.Request{invitation.Refuse},
+		[]protocol.Request{protocol.Refuse},
 	}, {
 		"accepting",
 		func(w *fixture, r *RemoteInvitation) {
 			go func() { _ = r.Accept(w.Context(), "yes") }()
-			accept := w.wantRequest(invitation.Accept)
-			w.link().answer(invitation.Answer{RequestID: accept.RequestID, Notice: &invitation.Notice{
+			accept := w.wantRequest(protocol.Accept)
+			w.link().answer(protocol.Answer{RequestID: accept.RequestID, Notice: &protocol.Notice{
 				ID: r.ID(), Side: invitation.Callee, Remote: invitation.RemoteAcceptSentToLocal, Remaining: 15 * time.Second,
 			}})
 		},
@@ -219,28 +220,28 @@ var callees = []struct {
 		"accepting, unanswered",
 		func(w *fixture, r *RemoteInvitation) { go func() { _ = r.Accept(w.Context(), "yes") }() },
 		invitation.Word{Kind: invitation.WordAccepting, Response: "yes"},
-		[]invitation.Request{invitation.Accept},
+		[]protocol.Request{protocol.Accept},
 	}, {
 		"accepted",
 		func(w *fixture, r *RemoteInvitation) {
 			go func() { _ = r.Accept(w.Context(), "yes") }()
-			accept := w.wantRequest(invitation.Accept)
-			w.link().answer(invitation.Answer{RequestID: accept.RequestID})
-			w.noticeRemote(r, invitation.Notice{Remote: invitation.RemoteAccepted})
+			accept := w.wantRequest(protocol.Accept)
+			w.link().answer(protocol.Answer{RequestID: accept.RequestID})
+			w.noticeRemote(r, protocol.Notice{Remote: invitation.RemoteAccepted})
 		},
 		invitation.Word{Kind: invitation.WordDone, Remote: invitation.RemoteAccepted},
 		nil,
 	}, {
 		"canceled",
 		func(w *fixture, r *RemoteInvitation) {
-			w.noticeRemote(r, invitation.Notice{Remote: invitation.RemoteCanceled})
+			w.noticeRemote(r, protocol.Notice{Remote: invitation.RemoteCanceled})
 		},
 		invitation.Word{Kind: invitation.WordDone, Remote: invitation.RemoteCanceled},
 		nil,
 	}, {
 		"settled",
 		func(w *fixture, r *RemoteInvitation) {
-			w.noticeRemote(r, invitation.Notice{Remote: invitation.RemoteFailure, Settled: true})
+			w.noticeRemote(r, protocol.Notice{Remote: invitation.RemoteFailure, Settled: true})
 		},
 		invitation.Word{Kind: invitation.WordDone, Remote: invitation.RemoteFailure},
 		nil,
@@ -275,13 +276,13 @@ func TestCalleeTellsWhatTheNodeForgot(t *testing.T) {
 }
 
 // wantSent checks the report, if there should be one, and the requests that were sent.
-func (f *fixture) wantSent(sent bool, report invitation.Word, requests []invitation.Request) {
+func (f *fixture) wantSent(sent bool, report invitation.Word, requests []protocol.Request) {
 	f.Helper()
 	calls, reports := split(f.link().takeSent())
 	if sent != (len(reports) == 1) || sent && reports[0] != report {
 		f.Fatalf("told %+v, want %+v", reports, report)
 	}
-	var got []invitation.Request
+	var got []protocol.Request
 	for _, call := range calls {
 		got = append(got, call.Request)
 	}
@@ -294,10 +295,10 @@ func (f *fixture) wantSent(sent bool, report invitation.Word, requests []invitat
 func TestResumeBringsEveryWord(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		l, r := f.sendInvitation(), f.receiveInvitation("1")
-		f.noticeLocal(l, invitation.Notice{Local: invitation.LocalSentToRemote, Remaining: 20 * time.Second})
+		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalSentToRemote, Remaining: 20 * time.Second})
 		go func() { _ = r.Accept(f.Context(), "yes") }()
-		accept := f.wantRequest(invitation.Accept)
-		f.link().answer(invitation.Answer{RequestID: accept.RequestID})
+		accept := f.wantRequest(protocol.Accept)
+		f.link().answer(protocol.Answer{RequestID: accept.RequestID})
 		f.pendingSend() // no report without an id
 		f.link().receiver.Lost(io.EOF)
 		time.Sleep(firstBackoff)
@@ -319,30 +320,30 @@ func TestCancelAndRecovery(t *testing.T) {
 		l := f.sendInvitation()
 		result := make(chan error, 1)
 		go func() { result <- l.Cancel(f.Context()) }()
-		cancel := f.wantRequest(invitation.Cancel)
+		cancel := f.wantRequest(protocol.Cancel)
 		f.askForReport(l.ID(), invitation.Caller)
 		calls := f.link().takeRequests()
 		if len(calls) != 2 || calls[0].Resumed == nil || calls[1] != cancel {
 			f.Fatalf("sent %+v", calls)
 		}
 		// A node that is still recovering answers NOT_FOUND. That is not final.
-		f.link().answer(invitation.Answer{RequestID: cancel.RequestID, Error: invitation.NotFound})
+		f.link().answer(protocol.Answer{RequestID: cancel.RequestID, Error: invitation.NotFound})
 		f.wantNoEvents()
 		time.Sleep(2 * minRetryInterval)
 		synctest.Wait()
 		for _, call := range f.link().takeRequests() {
-			if call.Request == invitation.Query {
-				f.link().answer(invitation.Answer{RequestID: call.RequestID, Error: invitation.NotFound})
-			} else if call.Request != invitation.Cancel && call.Resumed == nil {
+			if call.Request == protocol.Query {
+				f.link().answer(protocol.Answer{RequestID: call.RequestID, Error: invitation.NotFound})
+			} else if call.Request != protocol.Cancel && call.Resumed == nil {
 				f.Fatalf("sent %+v", call)
 			}
 		}
 		f.wantNoEvents()
-		f.link().answer(invitation.Answer{RequestID: calls[0].RequestID, ID: l.ID(), Notice: &invitation.Notice{
+		f.link().answer(protocol.Answer{RequestID: calls[0].RequestID, ID: l.ID(), Notice: &protocol.Notice{
 			ID: l.ID(), Side: invitation.Caller, Peer: "bob", Local: invitation.LocalSentToRemote, Remaining: time.Second,
 		}})
 		f.wantNoEvents()
-		f.link().answer(invitation.Answer{RequestID: cancel.RequestID, Notice: &invitation.Notice{
+		f.link().answer(protocol.Answer{RequestID: cancel.RequestID, Notice: &protocol.Notice{
 			ID: l.ID(), Side: invitation.Caller, Peer: "bob", Local: invitation.LocalCanceled, Reason: invitation.CallerCanceled,
 		}})
 		f.wantErr(<-result, nil)
@@ -360,7 +361,7 @@ func TestForgottenAfterAll(t *testing.T) {
 			time.Sleep(auditAfter)
 			synctest.Wait()
 			for _, call := range f.link().takeRequests() {
-				f.link().answer(invitation.Answer{RequestID: call.RequestID, Error: invitation.NotFound})
+				f.link().answer(protocol.Answer{RequestID: call.RequestID, Error: invitation.NotFound})
 			}
 		}
 		f.wantEvents(LocalInvitationFailure, RemoteInvitationFailure)
@@ -376,8 +377,8 @@ func TestEndedSendIsNotRepeated(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		l := f.sendInvitation()
 		f.askForReport(l.ID(), invitation.Caller)
-		f.wantRequest(invitation.Send)
-		f.noticeLocal(l, invitation.Notice{Local: invitation.LocalFailure, Reason: invitation.CalleeOffline})
+		f.wantRequest(protocol.Send)
+		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalFailure, Reason: invitation.CalleeOffline})
 		f.wantEvents(LocalInvitationFailure)
 		f.reconnect()
 		for range 4 {
@@ -395,27 +396,27 @@ func TestEndedSendIsNotRepeated(t *testing.T) {
 func TestResumedSendCountsDown(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		l := f.sendInvitation()
-		f.noticeLocal(l, invitation.Notice{Local: invitation.LocalReceivedByRemote, Remaining: time.Minute})
+		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalReceivedByRemote, Remaining: time.Minute})
 		f.wantEvents(LocalInvitationReceivedByPeer)
 		f.askForReport(l.ID(), invitation.Caller)
-		first := f.wantRequest(invitation.Send)
+		first := f.wantRequest(protocol.Send)
 		time.Sleep(minRetryInterval)
-		again := f.wantRequest(invitation.Send)
+		again := f.wantRequest(protocol.Send)
 		if again == first || again.RequestID != first.RequestID ||
 			again.Resumed.Remaining != first.Resumed.Remaining-minRetryInterval {
 			f.Fatalf("repeated %+v, was %+v", again.Resumed, first.Resumed)
 		}
 		for _, code := range []invitation.CallError{invitation.Unavailable, invitation.LimitExceeded} {
-			f.link().answer(invitation.Answer{RequestID: first.RequestID, Error: code, RetryAfter: 10 * time.Millisecond})
+			f.link().answer(protocol.Answer{RequestID: first.RequestID, Error: code, RetryAfter: 10 * time.Millisecond})
 			time.Sleep(2 * maxRetryInterval)
 			synctest.Wait()
-			if !slices.ContainsFunc(f.link().takeRequests(), func(c *invitation.Call) bool {
+			if !slices.ContainsFunc(f.link().takeRequests(), func(c *protocol.Call) bool {
 				return c.RequestID == first.RequestID
 			}) {
 				f.Fatalf("not repeated after %s", code)
 			}
 		}
-		f.link().answer(invitation.Answer{RequestID: first.RequestID, Error: invitation.Forbidden})
+		f.link().answer(protocol.Answer{RequestID: first.RequestID, Error: invitation.Forbidden})
 		f.wantNoEvents()
 		if l.State() != invitation.LocalReceivedByRemote || l.resumedSend != nil || f.client.pending.len() > 1 {
 			f.Fatalf("%s, %d requests pending", l.State(), f.client.pending.len())
@@ -440,7 +441,7 @@ func TestUnansweredSendIsAskedFor(t *testing.T) {
 		f.wantEvents()
 		_, first, _ := f.pendingSend()
 		f.askForReport(invitation.NewID("alice", "phone", first.Key), invitation.Caller)
-		f.wantResend(f.wantRequest(invitation.Send), first)
+		f.wantResend(f.wantRequest(protocol.Send), first)
 		f.askForReport(invitation.ID{1}, invitation.Callee)
 		if sent := f.link().takeSent(); len(sent) != 0 {
 			f.Fatalf("sent %+v", sent)
@@ -458,7 +459,7 @@ func TestSendBeforeTheConnectionIsNoRepetition(t *testing.T) {
 		l := f.client.NewLocalInvitation("bob")
 		go func() { _ = l.Send(f.Context()) }()
 		time.Sleep(firstBackoff)
-		if call := f.wantRequest(invitation.Send); call.Resumed != nil {
+		if call := f.wantRequest(protocol.Send); call.Resumed != nil {
 			f.Fatalf("sent %+v", call)
 		}
 	})
@@ -470,7 +471,7 @@ func TestReportsArePaced(t *testing.T) {
 	withClient(t, Options{MaxEnded: 2_000}, func(f *fixture) {
 		const kept = 300
 		for range invitation.MaxLoginWords + kept {
-			f.noticeLocal(f.sendInvitation(), invitation.Notice{Local: invitation.LocalRefusedByRemote, Verdict: true})
+			f.noticeLocal(f.sendInvitation(), protocol.Notice{Local: invitation.LocalRefusedByRemote, Verdict: true})
 		}
 		f.link().takeSent()
 		f.link().receiver.Lost(io.EOF)
@@ -505,8 +506,8 @@ func TestLoginIsBounded(t *testing.T) {
 		for i := range 10 {
 			r := f.receiveInvitation(string(rune('a' + i)))
 			go func() { _ = r.Accept(f.Context(), long) }()
-			accept := f.wantRequest(invitation.Accept)
-			f.link().answer(invitation.Answer{RequestID: accept.RequestID})
+			accept := f.wantRequest(protocol.Accept)
+			f.link().answer(protocol.Answer{RequestID: accept.RequestID})
 		}
 		f.link().receiver.Lost(io.EOF)
 		time.Sleep(firstBackoff)
@@ -536,7 +537,7 @@ func TestLaterWelcome(t *testing.T) {
 		f.sendInvitation()
 		f.link().takeSent()
 		f.events.kinds()
-		f.link().receiver.Receive(invitation.Down{Welcome: &invitation.Welcome{Stamp: 7}})
+		f.link().receiver.Receive(protocol.Down{Welcome: &protocol.Welcome{Stamp: 7}})
 		synctest.Wait()
 		if sent := f.link().takeSent(); len(sent) != 0 {
 			f.Fatalf("sent %+v", sent)

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/ringfleet/ringfleet/internal/core/device"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -15,7 +16,7 @@ type RemoteInvitation struct {
 	withheld    bool // not passed to OnRemoteInvitation's function yet, because it crosses a call or came during one
 	shown       bool // it was passed to that function
 	replied     bool // Accept or Refuse was called
-	neverMerges bool // see [invitation.Terms.Separate]
+	neverMerges bool // see [protocol.Terms.Separate]
 	interrupts  bool // it rings even during a call
 	busy        bool // the client has refused it because the user is in a call
 	response    string
@@ -24,7 +25,7 @@ type RemoteInvitation struct {
 	expectation *expectation // nil unless only a push has announced it; see expect.go
 }
 
-func newRemote(c *Client, n *invitation.Notice) *RemoteInvitation {
+func newRemote(c *Client, n *protocol.Notice) *RemoteInvitation {
 	r := &RemoteInvitation{common: common{
 		c: c, side: invitation.Callee, peer: n.Peer, content: n.Content, channelID: n.ChannelID,
 		peerProfile: n.PeerProfile.OrNil(), video: n.Video,
@@ -65,7 +66,7 @@ func (r *RemoteInvitation) Response() string {
 // Refuse or after the invitation has ended. In that case the terminal event follows or was already delivered. If ctx is
 // done first, the accept may still be recorded, because the client repeats the request.
 func (r *RemoteInvitation) Accept(ctx context.Context, response string) error {
-	return r.reply(ctx, invitation.Accept, response)
+	return r.reply(ctx, protocol.Accept, response)
 }
 
 // Refuse refuses the invitation, and returns when the node has recorded it. If it returns nil, a
@@ -74,10 +75,10 @@ func (r *RemoteInvitation) Accept(ctx context.Context, response string) error {
 // A refusal never fails because of its response: invalid UTF-8 and U+0000 are replaced by U+FFFD, and the text is
 // truncated to [invitation.MaxResponse] bytes at a character boundary. The other errors are the same as for Accept.
 func (r *RemoteInvitation) Refuse(ctx context.Context, response string) error {
-	return r.reply(ctx, invitation.Refuse, repairResponse(response))
+	return r.reply(ctx, protocol.Refuse, repairResponse(response))
 }
 
-func (r *RemoteInvitation) reply(ctx context.Context, request invitation.Request, response string) error {
+func (r *RemoteInvitation) reply(ctx context.Context, request protocol.Request, response string) error {
 	if err := context.Cause(ctx); err != nil {
 		return err
 	}
@@ -104,13 +105,13 @@ func (r *RemoteInvitation) reply(ctx context.Context, request invitation.Request
 // refuseAsBusy refuses an invitation that only rings, because the user is in a call.
 func (r *RemoteInvitation) refuseAsBusy() {
 	r.busy = true
-	_, _ = r.beginReply(invitation.Refuse, "") // it only rings, so this cannot fail
+	_, _ = r.beginReply(protocol.Refuse, "") // it only rings, so this cannot fail
 }
 
 // beginReply sends the request to accept or to refuse.
-func (r *RemoteInvitation) beginReply(request invitation.Request, response string) (*pending, error) {
+func (r *RemoteInvitation) beginReply(request protocol.Request, response string) (*pending, error) {
 	ask := r.machine.Accept
-	if request == invitation.Refuse {
+	if request == protocol.Refuse {
 		ask = r.machine.Refuse
 		if r.expected() {
 			r.refuseExpected()
@@ -121,14 +122,14 @@ func (r *RemoteInvitation) beginReply(request invitation.Request, response strin
 	}
 	r.response, r.replied = response, true
 	switch {
-	case request != invitation.Accept:
+	case request != protocol.Accept:
 	case !r.expected():
 		r.deadline = 0 // the answer has the accept's deadline
 	case r.c.phase == idle:
 		r.expectation.accepted <- struct{}{} // it has room, because the machine allows one accept
 	}
 	p := &pending{inv: &r.common}
-	p.call = invitation.Call{Request: request, ID: r.machine.ID(), Response: response, Busy: r.busy}
+	p.call = protocol.Call{Request: request, ID: r.machine.ID(), Response: response, Busy: r.busy}
 	r.c.startRequest(p)
 	r.c.followInvitation(&r.common)
 	return p, nil

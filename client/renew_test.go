@@ -12,6 +12,7 @@ import (
 
 	"github.com/gobwas/ws"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -153,7 +154,7 @@ func TestTokenExpired(t *testing.T) {
 			logins <- login.Token
 			p.welcome()
 			if login.Token == "first" {
-				p.send(invitation.Down{Ending: &invitation.Ending{End: invitation.EndTokenExpired}})
+				p.send(protocol.Down{Ending: &protocol.Ending{End: invitation.EndTokenExpired}})
 			}
 			discard(conn)
 		})

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -20,11 +21,11 @@ const (
 
 // pending is a request without an answer.
 type pending struct {
-	call        invitation.Call  // not changed once sent
-	resumedCall *invitation.Call // for a send that the node may have received: call plus the invitation's state
-	sent        bool             // it was sent, on any connection
-	unanswered  int32            // the transmissions that no node has answered with "try again"
-	inv         *common          // nil for a query
+	call        protocol.Call  // not changed once sent
+	resumedCall *protocol.Call // for a send that the node may have received: call plus the invitation's state
+	sent        bool           // it was sent, on any connection
+	unanswered  int32          // the transmissions that no node has answered with "try again"
+	inv         *common        // nil for a query
 	waiters     *waiter
 	retryAt     time.Duration        // when it is repeated, on the client's clock
 	sentAt      time.Duration        // when it was sent last
@@ -41,7 +42,7 @@ type waiter struct {
 	result chan error // buffered: resolve does not block
 	p      *pending   // nil once answered
 	next   *waiter
-	notice *invitation.Notice // for a query
+	notice *protocol.Notice // for a query
 }
 
 // keptWaiters bounds the waiters that a client keeps for reuse.
@@ -95,7 +96,7 @@ func (c *Client) startRequest(p *pending) {
 // resend repeats p. It drops the send of an invitation that has ended, because a node that has lost the invitation
 // would let it ring.
 func (c *Client) resend(p *pending) {
-	if p.call.Request == invitation.Send && p.inv.terminal() {
+	if p.call.Request == protocol.Send && p.inv.terminal() {
 		c.resolve(p, nil)
 		return
 	}
@@ -117,7 +118,7 @@ func (c *Client) resend(p *pending) {
 // Otherwise it returns nil.
 func (p *pending) maybeReceived() *LocalInvitation {
 	switch {
-	case p.call.Request != invitation.Send:
+	case p.call.Request != protocol.Send:
 		return nil
 	case p.call.Resumed != nil, p.resumedCall != nil, p.sent && p.retryCode == invitation.OK, p.inv.local.overdue:
 		return p.inv.local
@@ -128,7 +129,7 @@ func (p *pending) maybeReceived() *LocalInvitation {
 // dropCanceledSend drops p if it is the send of a canceled invitation that no node can have, and reports whether it
 // did. The invitation then ends as canceled without ringing.
 func (c *Client) dropCanceledSend(p *pending) bool {
-	if p.call.Request != invitation.Send {
+	if p.call.Request != protocol.Send {
 		return false
 	}
 	l := p.inv.local
@@ -159,7 +160,7 @@ func (c *Client) sendRequest(p *pending) {
 		call = &p.call
 	}
 	if p.inv == nil || !p.inv.expected() && !c.unsupported(p) {
-		if c.send(invitation.Up{Call: call}) {
+		if c.send(protocol.Up{Call: call}) {
 			p.sent = true
 			p.unanswered++
 		}
@@ -169,11 +170,11 @@ func (c *Client) sendRequest(p *pending) {
 
 // retryLater schedules the next try of a request that was answered "try again". A request other than a send is retried
 // about as soon as an unanswered request would be, because the node may learn of the invitation at any moment.
-func (c *Client) retryLater(p *pending, a *invitation.Answer) {
+func (c *Client) retryLater(p *pending, a *protocol.Answer) {
 	p.retryCode, p.refusal = a.Error, a.Refusal
 	p.unanswered = max(p.unanswered-1, 0)
 	wait := p.interval
-	if p.call.Request != invitation.Send {
+	if p.call.Request != protocol.Send {
 		wait /= 2 // sendRequest doubled it
 	}
 	p.retryAt = c.now() + max(a.RetryAfter, wait/2) + rand.N(wait/2)
@@ -198,7 +199,7 @@ func (c *Client) resolve(p *pending, err error) {
 }
 
 // awaitAnswer waits for the answer to w's request. The caller does not hold the mutex.
-func (c *Client) awaitAnswer(ctx context.Context, w *waiter) (*invitation.Notice, error) {
+func (c *Client) awaitAnswer(ctx context.Context, w *waiter) (*protocol.Notice, error) {
 	var err error
 	select {
 	case err = <-w.result:
@@ -229,13 +230,13 @@ func (c *Client) stopWaiting(w *waiter, cause error) (bool, error) {
 	}
 	w.p, w.next = nil, nil
 	request := p.call.Request
-	if p.waiters == nil && p.retryCode != invitation.OK && request == invitation.Send {
+	if p.waiters == nil && p.retryCode != invitation.OK && request == protocol.Send {
 		c.resolve(p, nil)
 		c.applyOutput(p.inv, p.inv.machine().Rejected(p.retryCode))
 		c.dropUnsent(p.inv)
 		return true, fmt.Errorf("client: %s failed: %w: %w", request, callError(p.retryCode, 0, p.refusal), cause)
 	}
-	if p.waiters == nil && request == invitation.Query {
+	if p.waiters == nil && request == protocol.Query {
 		c.resolve(p, nil)
 		if p.retryCode != invitation.OK {
 			return true, fmt.Errorf("client: stopped repeating the %s: %w: %w", request, callError(p.retryCode, 0, p.refusal),
@@ -338,7 +339,7 @@ func (c *Client) checkPending(now time.Duration) {
 		case p.waiters == nil && p.inv != nil && p.inv.list != &c.live:
 			c.resolve(p, nil) // no method waits for it
 			continue
-		case p.inv != nil && p.inv.terminal() && now-p.inv.endedAt >= answerTimeout && p.call.Request != invitation.Send:
+		case p.inv != nil && p.inv.terminal() && now-p.inv.endedAt >= answerTimeout && p.call.Request != protocol.Send:
 			c.resolve(p, p.inv.impliedAnswer(p.call.Request).Err())
 			continue
 		case c.dropCanceledSend(p):
@@ -355,17 +356,17 @@ func (c *Client) checkPending(now time.Duration) {
 const answerTimeout = 5 * time.Second
 
 // impliedAnswer returns the answer that the invitation's outcome implies for a request.
-func (inv *common) impliedAnswer(r invitation.Request) invitation.CallError {
+func (inv *common) impliedAnswer(r protocol.Request) invitation.CallError {
 	won := false
 	switch {
 	case inv.local != nil:
-		won = r == invitation.Cancel && inv.local.machine.State() == invitation.LocalCanceled
-	case r == invitation.Accept:
+		won = r == protocol.Cancel && inv.local.machine.State() == invitation.LocalCanceled
+	case r == protocol.Accept:
 		won = inv.remote.machine.State() == invitation.RemoteAccepted
-	case r == invitation.Refuse:
+	case r == protocol.Refuse:
 		won = inv.remote.machine.State() == invitation.RemoteRefused
 	}
-	if won || r == invitation.Query {
+	if won || r == protocol.Query {
 		return invitation.OK
 	}
 	return invitation.AlreadyEnd
@@ -398,12 +399,12 @@ func (c *Client) audit() {
 
 func (c *Client) queryState(inv *common) {
 	for p := range c.pending.all {
-		if p.inv == inv && p.call.Request == invitation.Query {
+		if p.inv == inv && p.call.Request == protocol.Query {
 			return // resend repeats it
 		}
 	}
 	p := &pending{inv: inv}
-	p.call.Request, p.call.ID = invitation.Query, inv.id()
+	p.call.Request, p.call.ID = protocol.Query, inv.id()
 	c.startRequest(p)
 }
 

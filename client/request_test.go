@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -32,12 +33,12 @@ func TestUnansweredRequestIsRepeated(t *testing.T) {
 				f.Fatalf("repeated at %v", at)
 			}
 		}
-		f.link().answer(invitation.Answer{RequestID: first.RequestID, ID: invitation.ID{1}})
-		f.link().answer(invitation.Answer{RequestID: first.RequestID, ID: invitation.ID{1}})
+		f.link().answer(protocol.Answer{RequestID: first.RequestID, ID: invitation.ID{1}})
+		f.link().answer(protocol.Answer{RequestID: first.RequestID, ID: invitation.ID{1}})
 		f.wantErr(<-result, nil)
 		time.Sleep(time.Minute)
 		for _, call := range f.link().takeRequests() {
-			if call.Request != invitation.Query {
+			if call.Request != protocol.Query {
 				f.Fatalf("repeated after the answer: %v", call)
 			}
 		}
@@ -49,15 +50,15 @@ func TestUnansweredRequestIsRepeated(t *testing.T) {
 func TestSendWhoseAnswerGotLost(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		l, first, result := f.pendingSend()
-		n := invitation.Notice{ID: invitation.ID{1}, Side: invitation.Caller, Local: invitation.LocalRefusedByRemote}
+		n := protocol.Notice{ID: invitation.ID{1}, Side: invitation.Caller, Local: invitation.LocalRefusedByRemote}
 		f.link().notice(n)
 		if sent := f.link().takeSent(); len(sent) != 0 {
 			f.Fatalf("sent %+v: the answer may be on its way", sent)
 		}
 		time.Sleep(minReportInterval)
 		f.link().notice(n)
-		f.wantResend(f.wantRequest(invitation.Send), first)
-		f.link().answer(invitation.Answer{RequestID: first.RequestID, ID: n.ID, Notice: &n})
+		f.wantResend(f.wantRequest(protocol.Send), first)
+		f.link().answer(protocol.Answer{RequestID: first.RequestID, ID: n.ID, Notice: &n})
 		f.wantErr(<-result, nil)
 		f.wantEvents(LocalInvitationRefused)
 		if l.State() != invitation.LocalRefusedByRemote {
@@ -76,8 +77,8 @@ func TestAnswerThatNeverComes(t *testing.T) {
 				r := f.receiveInvitation("1")
 				accepted := make(chan error, 1)
 				go func() { accepted <- r.Accept(f.Context(), "") }()
-				f.wantRequest(invitation.Accept)
-				f.noticeRemote(r, invitation.Notice{Remote: remote, Verdict: true, Settled: settled})
+				f.wantRequest(protocol.Accept)
+				f.noticeRemote(r, protocol.Notice{Remote: remote, Verdict: true, Settled: settled})
 				start := time.Now()
 				f.wantErr(<-accepted, want)
 				if took := time.Since(start); took < answerTimeout || took > answerTimeout+maxRetryInterval {
@@ -99,11 +100,11 @@ func TestWinnerThatTheNodeHasForgotten(t *testing.T) {
 				r := f.receiveInvitation("1")
 				accepted := make(chan error, 1)
 				go func() { accepted <- r.Accept(f.Context(), "") }()
-				f.wantRequest(invitation.Accept)
-				f.noticeRemote(r, invitation.Notice{Remote: remote, Verdict: true})
+				f.wantRequest(protocol.Accept)
+				f.noticeRemote(r, protocol.Notice{Remote: remote, Verdict: true})
 				time.Sleep(minRetryInterval)
-				again := f.wantRequest(invitation.Accept)
-				f.link().answer(invitation.Answer{Request: again.Request, RequestID: again.RequestID, ID: r.ID(), Error: err})
+				again := f.wantRequest(protocol.Accept)
+				f.link().answer(protocol.Answer{Request: again.Request, RequestID: again.RequestID, ID: r.ID(), Error: err})
 				f.wantErr(<-accepted, want)
 			})
 		}
@@ -118,12 +119,12 @@ func TestRingingThatIsNotTold(t *testing.T) {
 		start := time.Now()
 		for i, seconds := range []int{2, 6, 14, 30, 46} {
 			time.Sleep(time.Until(start.Add(time.Duration(seconds) * time.Second)))
-			query := f.wantRequest(invitation.Query)
-			n := invitation.Notice{ID: l.ID(), Side: invitation.Caller, Local: invitation.LocalSentToRemote}
+			query := f.wantRequest(protocol.Query)
+			n := protocol.Notice{ID: l.ID(), Side: invitation.Caller, Local: invitation.LocalSentToRemote}
 			if i == 4 {
 				n.Local = invitation.LocalReceivedByRemote
 			}
-			f.link().answer(invitation.Answer{RequestID: query.RequestID, ID: l.ID(), Notice: &n})
+			f.link().answer(protocol.Answer{RequestID: query.RequestID, ID: l.ID(), Notice: &n})
 		}
 		f.wantEvents(LocalInvitationReceivedByPeer)
 		time.Sleep(time.Minute)
@@ -136,7 +137,7 @@ func TestRingingThatIsNotTold(t *testing.T) {
 func TestBusyNodeIsAskedAgain(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		_, first, result := f.pendingSend()
-		f.link().answer(invitation.Answer{
+		f.link().answer(protocol.Answer{
 			RequestID: first.RequestID, Error: invitation.Unavailable, RetryAfter: 5 * time.Second,
 		})
 		time.Sleep(5*time.Second - 1)
@@ -145,10 +146,10 @@ func TestBusyNodeIsAskedAgain(t *testing.T) {
 			f.Fatalf("asked again too early: %v", calls)
 		}
 		time.Sleep(minRetryInterval + 1)
-		if again := f.wantRequest(invitation.Send); *again != *first {
+		if again := f.wantRequest(protocol.Send); *again != *first {
 			f.Fatalf("asked %+v, was %+v", again, first)
 		}
-		f.link().answer(invitation.Answer{RequestID: first.RequestID, ID: invitation.ID{1}})
+		f.link().answer(protocol.Answer{RequestID: first.RequestID, ID: invitation.ID{1}})
 		f.wantErr(<-result, nil)
 	})
 }
@@ -160,8 +161,8 @@ func TestSendOfBusyNodeIsTakenBackWhenTheContextEnds(t *testing.T) {
 		l := f.client.NewLocalInvitation("bob")
 		result := make(chan error, 1)
 		go func() { result <- l.Send(ctx) }()
-		call := f.wantRequest(invitation.Send)
-		f.link().answer(invitation.Answer{RequestID: call.RequestID, Error: invitation.Unavailable, RetryAfter: time.Minute})
+		call := f.wantRequest(protocol.Send)
+		f.link().answer(protocol.Answer{RequestID: call.RequestID, Error: invitation.Unavailable, RetryAfter: time.Minute})
 		cancel(stop)
 		err := <-result
 		f.wantErr(err, invitation.Unavailable)
@@ -173,7 +174,7 @@ func TestSendOfBusyNodeIsTakenBackWhenTheContextEnds(t *testing.T) {
 		}
 		f.wantErr(l.Cancel(f.Context()), invitation.NotStarted)
 		go func() { result <- l.Send(f.Context()) }() // it may be sent again
-		f.link().answer(invitation.Answer{RequestID: f.wantRequest(invitation.Send).RequestID, ID: invitation.ID{1}})
+		f.link().answer(protocol.Answer{RequestID: f.wantRequest(protocol.Send).RequestID, ID: invitation.ID{1}})
 		f.wantErr(<-result, nil)
 	})
 }
@@ -181,7 +182,7 @@ func TestSendOfBusyNodeIsTakenBackWhenTheContextEnds(t *testing.T) {
 func TestLimitOfASendIsReturned(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		l, call, result := f.pendingSend()
-		f.link().answer(invitation.Answer{
+		f.link().answer(protocol.Answer{
 			RequestID: call.RequestID, Error: invitation.LimitExceeded, RetryAfter: 3 * time.Second,
 		})
 		err := <-result
@@ -206,15 +207,15 @@ func TestLimitOfAnAcceptIsRetried(t *testing.T) {
 		ctx, cancel := context.WithCancel(f.Context())
 		result := make(chan error, 1)
 		go func() { result <- r.Accept(ctx, "") }()
-		call := f.wantRequest(invitation.Accept)
-		f.link().answer(invitation.Answer{RequestID: call.RequestID, Error: invitation.LimitExceeded})
+		call := f.wantRequest(protocol.Accept)
+		f.link().answer(protocol.Answer{RequestID: call.RequestID, Error: invitation.LimitExceeded})
 		cancel()
 		f.wantErr(<-result, context.Canceled)
 		time.Sleep(2 * minRetryInterval)
-		if again := f.wantRequest(invitation.Accept); *again != *call {
+		if again := f.wantRequest(protocol.Accept); *again != *call {
 			f.Fatalf("asked %+v, was %+v", again, call)
 		}
-		f.noticeRemote(r, invitation.Notice{Remote: invitation.RemoteAccepted})
+		f.noticeRemote(r, protocol.Notice{Remote: invitation.RemoteAccepted})
 		f.wantEvents(RemoteInvitationAccepted)
 		f.wantReport(invitation.WordDone)
 		time.Sleep(time.Minute)
@@ -230,16 +231,16 @@ func TestContextEndsWhileASendIsUnanswered(t *testing.T) {
 		l := f.client.NewLocalInvitation("bob")
 		result := make(chan error, 1)
 		go func() { result <- l.Send(ctx) }()
-		call := f.wantRequest(invitation.Send)
+		call := f.wantRequest(protocol.Send)
 		cancel()
 		f.wantErr(<-result, context.Canceled)
 		f.wantErr(l.Send(f.Context()), invitation.AlreadySent)
 		f.wantErr(l.SetContent("late"), invitation.AlreadySent)
-		f.link().answer(invitation.Answer{RequestID: call.RequestID, ID: invitation.ID{1}})
+		f.link().answer(protocol.Answer{RequestID: call.RequestID, ID: invitation.ID{1}})
 		if l.State() != invitation.LocalSentToRemote {
 			f.Fatalf("state %v", l.State())
 		}
-		f.noticeLocal(l, invitation.Notice{Local: invitation.LocalReceivedByRemote})
+		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalReceivedByRemote})
 		f.wantEvents(LocalInvitationReceivedByPeer)
 	})
 }
@@ -252,10 +253,10 @@ func TestRejectedAfterTheContextHasEnded(t *testing.T) {
 		l.OnEvent(func(ev Event) { rejected = ev })
 		result := make(chan error, 1)
 		go func() { result <- l.Send(ctx) }()
-		call := f.wantRequest(invitation.Send)
+		call := f.wantRequest(protocol.Send)
 		cancel()
 		f.wantErr(<-result, context.Canceled)
-		f.link().answer(invitation.Answer{RequestID: call.RequestID, Error: invitation.Forbidden})
+		f.link().answer(protocol.Answer{RequestID: call.RequestID, Error: invitation.Forbidden})
 		f.wantEvents(RequestRejected)
 		f.wantErr(rejected.Err, invitation.Forbidden)
 		if rejected.Local != l || l.State() != invitation.LocalIdle {
@@ -314,20 +315,20 @@ func TestCancelOvertakesTheAnswerToTheSend(t *testing.T) {
 		if calls := f.link().takeRequests(); len(calls) != 0 {
 			f.Fatalf("canceled what has no id: %v", calls)
 		}
-		f.link().answer(invitation.Answer{RequestID: send.RequestID, ID: invitation.ID{1}})
+		f.link().answer(protocol.Answer{RequestID: send.RequestID, ID: invitation.ID{1}})
 		f.wantErr(<-sent, nil)
-		cancel := f.wantRequest(invitation.Cancel)
+		cancel := f.wantRequest(protocol.Cancel)
 		if cancel.ID != l.ID() || cancel.RequestID == send.RequestID {
 			f.Fatalf("%+v", cancel)
 		}
-		f.noticeLocal(l, invitation.Notice{Local: invitation.LocalReceivedByRemote, Confirm: "desk"})
+		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalReceivedByRemote, Confirm: "desk"})
 		if reports := f.link().takeReports(); len(reports) != 0 {
 			f.Fatalf("confirmed after it asked to cancel: %v", reports)
 		}
-		f.link().answer(invitation.Answer{RequestID: cancel.RequestID})
+		f.link().answer(protocol.Answer{RequestID: cancel.RequestID})
 		f.wantErr(<-canceled, nil)
 		f.wantErr(<-canceled, nil)
-		f.noticeLocal(l, invitation.Notice{Local: invitation.LocalCanceled, Reason: invitation.CallerCanceled, Verdict: true})
+		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalCanceled, Reason: invitation.CallerCanceled, Verdict: true})
 		f.wantEvents(LocalInvitationReceivedByPeer, LocalInvitationCanceled)
 		if l.Reason() != invitation.CallerCanceled {
 			f.Fatal(l.Reason())
@@ -339,7 +340,7 @@ func TestCancelOvertakesTheAnswerToTheSend(t *testing.T) {
 func TestCancelOfASendThatNoNodeHas(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		l, send, sent := f.pendingSend()
-		f.link().answer(invitation.Answer{RequestID: send.RequestID, Error: invitation.Unavailable})
+		f.link().answer(protocol.Answer{RequestID: send.RequestID, Error: invitation.Unavailable})
 		start := time.Now()
 		f.wantErr(l.Cancel(f.Context()), nil)
 		f.wantErr(<-sent, nil)
@@ -369,14 +370,14 @@ func TestCancelOfASendWithAnOwnKey(t *testing.T) {
 			f.wantErr(call.SetKey("k"), nil)
 			results := make(chan error, 2)
 			go func() { results <- call.Send(f.Context()) }()
-			id := f.wantRequest(invitation.Send).RequestID
-			f.link().answer(invitation.Answer{RequestID: id, Error: invitation.Unavailable})
+			id := f.wantRequest(protocol.Send).RequestID
+			f.link().answer(protocol.Answer{RequestID: id, Error: invitation.Unavailable})
 			go func() { results <- call.Cancel(f.Context()) }()
 			time.Sleep(2 * minRetryInterval)
 			f.wantEvents()
-			f.wantRequest(invitation.Send)
-			f.link().answer(invitation.Answer{RequestID: id, ID: invitation.ID{1}})
-			f.link().answer(invitation.Answer{RequestID: f.wantRequest(invitation.Cancel).RequestID})
+			f.wantRequest(protocol.Send)
+			f.link().answer(protocol.Answer{RequestID: id, ID: invitation.ID{1}})
+			f.link().answer(protocol.Answer{RequestID: f.wantRequest(protocol.Cancel).RequestID})
 			f.wantErr(errors.Join(<-results, <-results), nil)
 		})
 	}
@@ -388,7 +389,7 @@ func TestCancelOfASendThatIsRejected(t *testing.T) {
 		canceled := make(chan error, 1)
 		go func() { canceled <- l.Cancel(f.Context()) }()
 		synctest.Wait()
-		f.link().answer(invitation.Answer{RequestID: send.RequestID, Error: invitation.Forbidden})
+		f.link().answer(protocol.Answer{RequestID: send.RequestID, Error: invitation.Forbidden})
 		f.wantErr(<-sent, invitation.Forbidden)
 		f.wantErr(<-canceled, invitation.NotStarted)
 		f.wantEvents()
@@ -401,7 +402,7 @@ func TestCancelOfASendThatEndsAtOnce(t *testing.T) {
 		canceled := make(chan error, 1)
 		go func() { canceled <- l.Cancel(f.Context()) }()
 		synctest.Wait()
-		f.link().answer(invitation.Answer{RequestID: send.RequestID, ID: invitation.ID{1}, Notice: &invitation.Notice{
+		f.link().answer(protocol.Answer{RequestID: send.RequestID, ID: invitation.ID{1}, Notice: &protocol.Notice{
 			ID: invitation.ID{1}, Side: invitation.Caller, Local: invitation.LocalRefusedByRemote, Response: "no", Verdict: true,
 		}})
 		f.wantErr(<-sent, nil)
@@ -421,10 +422,10 @@ func TestAnswerAfterTheEnd(t *testing.T) {
 			l := f.sendInvitation()
 			canceled := make(chan error, 1)
 			go func() { canceled <- l.Cancel(f.Context()) }()
-			call := f.wantRequest(invitation.Cancel)
-			f.noticeLocal(l, invitation.Notice{Local: invitation.LocalRefusedByRemote, Verdict: true, Settled: true})
+			call := f.wantRequest(protocol.Cancel)
+			f.noticeLocal(l, protocol.Notice{Local: invitation.LocalRefusedByRemote, Verdict: true, Settled: true})
 			f.wantEvents(LocalInvitationRefused)
-			f.link().answer(invitation.Answer{RequestID: call.RequestID, Error: code})
+			f.link().answer(protocol.Answer{RequestID: call.RequestID, Error: code})
 			f.wantErr(<-canceled, invitation.AlreadyEnd)
 			f.wantEvents()
 		})
@@ -434,7 +435,7 @@ func TestAnswerAfterTheEnd(t *testing.T) {
 func TestSendThatTheNodeHasForgotten(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		l, call, sent := f.pendingSend()
-		f.link().answer(invitation.Answer{RequestID: call.RequestID, Error: invitation.AlreadyEnd})
+		f.link().answer(protocol.Answer{RequestID: call.RequestID, Error: invitation.AlreadyEnd})
 		f.wantErr(<-sent, invitation.AlreadyEnd)
 		f.wantEvents(LocalInvitationFailure)
 		if l.Code() != invitation.LocalExpire || l.Reason() != invitation.OutcomeForgotten {
@@ -450,19 +451,19 @@ func TestEndingThatIsNeverTold(t *testing.T) {
 		r := f.receiveInvitation("1")
 		refused := make(chan error, 1)
 		go func() { refused <- r.Refuse(f.Context(), "") }()
-		f.link().answer(invitation.Answer{
-			RequestID: f.wantRequest(invitation.Refuse).RequestID, Error: invitation.AlreadyEnd,
+		f.link().answer(protocol.Answer{
+			RequestID: f.wantRequest(protocol.Refuse).RequestID, Error: invitation.AlreadyEnd,
 		})
 		f.wantErr(<-refused, invitation.AlreadyEnd)
 		f.wantEvents()
 		time.Sleep(auditAfter)
 		for began := time.Now(); time.Since(began) < recoveryTime; time.Sleep(auditAfter) {
-			query := f.wantRequest(invitation.Query)
+			query := f.wantRequest(protocol.Query)
 			f.wantEvents()
-			f.link().answer(invitation.Answer{RequestID: query.RequestID, Error: invitation.AlreadyEnd})
+			f.link().answer(protocol.Answer{RequestID: query.RequestID, Error: invitation.AlreadyEnd})
 		}
-		query := f.wantRequest(invitation.Query)
-		f.link().answer(invitation.Answer{RequestID: query.RequestID, Error: invitation.AlreadyEnd})
+		query := f.wantRequest(protocol.Query)
+		f.link().answer(protocol.Answer{RequestID: query.RequestID, Error: invitation.AlreadyEnd})
 		f.wantEvents(RemoteInvitationFailure)
 		if r.Reason() != invitation.OutcomeForgotten {
 			f.Fatal(r.Reason())
@@ -473,26 +474,26 @@ func TestEndingThatIsNeverTold(t *testing.T) {
 func TestQuery(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		type result struct {
-			n   invitation.Notice
+			n   protocol.Notice
 			err error
 		}
 		results := make(chan result, 1)
-		ask := func() *invitation.Call {
+		ask := func() *protocol.Call {
 			go func() {
 				n, err := f.client.Query(f.Context(), invitation.ID{7})
 				results <- result{n, err}
 			}()
-			return f.wantRequest(invitation.Query)
+			return f.wantRequest(protocol.Query)
 		}
 		call := ask()
-		f.link().answer(invitation.Answer{RequestID: call.RequestID, ID: call.ID, Notice: &invitation.Notice{
+		f.link().answer(protocol.Answer{RequestID: call.RequestID, ID: call.ID, Notice: &protocol.Notice{
 			ID: call.ID, Side: invitation.Callee, Remote: invitation.RemoteInvitationReceived,
 		}})
 		if got := <-results; got.err != nil || got.n.ID != call.ID {
 			f.Fatalf("%+v", got)
 		}
 		f.wantEvents() // a query does not ring
-		f.link().answer(invitation.Answer{RequestID: ask().RequestID, Error: invitation.NotFound})
+		f.link().answer(protocol.Answer{RequestID: ask().RequestID, Error: invitation.NotFound})
 		f.wantErr((<-results).err, invitation.NotFound)
 	})
 }
@@ -502,8 +503,8 @@ func TestQuery(t *testing.T) {
 func TestNodeThatDoesNotKnowYet(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		r := f.receiveInvitation("1")
-		notYet := func(call *invitation.Call) {
-			f.link().answer(invitation.Answer{
+		notYet := func(call *protocol.Call) {
+			f.link().answer(protocol.Answer{
 				Request: call.Request, RequestID: call.RequestID, ID: call.ID, Error: invitation.Unavailable,
 				RetryAfter: minRetryInterval / 2,
 			})
@@ -511,10 +512,10 @@ func TestNodeThatDoesNotKnowYet(t *testing.T) {
 		}
 		accepted := make(chan error, 1)
 		go func() { accepted <- r.Accept(f.Context(), "") }()
-		first := f.wantRequest(invitation.Accept)
+		first := f.wantRequest(protocol.Accept)
 		notYet(first)
-		again := f.wantRequest(invitation.Accept)
-		f.link().answer(invitation.Answer{Request: again.Request, RequestID: again.RequestID, ID: r.ID()})
+		again := f.wantRequest(protocol.Accept)
+		f.link().answer(protocol.Answer{Request: again.Request, RequestID: again.RequestID, ID: r.ID()})
 		if again.RequestID != first.RequestID {
 			f.Errorf("repeated as %d, was %d", again.RequestID, first.RequestID)
 		}
@@ -525,8 +526,8 @@ func TestNodeThatDoesNotKnowYet(t *testing.T) {
 			_, err := f.client.Query(ctx, invitation.ID{7})
 			asked <- err
 		}()
-		query := f.wantRequest(invitation.Query)
-		f.link().answer(invitation.Answer{
+		query := f.wantRequest(protocol.Query)
+		f.link().answer(protocol.Answer{
 			Request: query.Request, RequestID: query.RequestID, Error: invitation.Unavailable, RetryAfter: time.Minute,
 		})
 		synctest.Wait()
@@ -534,7 +535,7 @@ func TestNodeThatDoesNotKnowYet(t *testing.T) {
 		err := <-asked
 		f.wantErr(err, invitation.Unavailable)
 		f.wantErr(err, stop)
-		f.noticeRemote(r, invitation.Notice{Remote: invitation.RemoteAccepted, Verdict: true})
+		f.noticeRemote(r, protocol.Notice{Remote: invitation.RemoteAccepted, Verdict: true})
 		f.wantErr(<-accepted, nil)
 	})
 }

@@ -3,6 +3,7 @@ package client
 import (
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -22,7 +23,7 @@ type Saved struct {
 	Invitations        []SavedInvitation
 	Video              bool
 	Profile            invitation.Profile
-	Addition           *invitation.Addition // only for a single invitation; see [LocalInvitation.SetAddition]
+	Addition           *protocol.Addition // only for a single invitation; see [LocalInvitation.SetAddition]
 }
 
 // SavedInvitation is the state of one invitation of a [Saved] call.
@@ -169,7 +170,7 @@ func (l *LocalInvitation) restore(s *SavedInvitation) {
 	c := l.c
 	_, _ = l.machine.Send() // it cannot fail for a new invitation
 	send := l.newSend()
-	n := invitation.Notice{ID: send.About(c.user, c.device), Side: invitation.Caller, Peer: l.peer}
+	n := protocol.Notice{ID: send.About(c.user, c.device), Side: invitation.Caller, Peer: l.peer}
 	if s.State != invitation.LocalIdle {
 		n.Local, n.Confirm = min(s.State, invitation.LocalReceivedByRemote), s.Confirmed
 		l.machine.Notice(&n)

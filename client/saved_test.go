@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -53,7 +54,7 @@ func TestRestoredGroup(t *testing.T) {
 			requests[1].Resumed == nil {
 			t.Errorf("the requests are %+v, want the cancel and the unanswered send", requests)
 		}
-		link.notice(invitation.Notice{
+		link.notice(protocol.Notice{
 			ID: loser, Side: invitation.Caller, Local: invitation.LocalReceivedByRemote, Confirm: "tablet",
 		})
 		if reports := link.takeReports(); len(reports) != 0 {

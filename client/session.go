@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -39,7 +40,7 @@ func (c *Client) Logout(ctx context.Context) error {
 		if c.phase == online && !c.logoutSent && !c.hasConfirmedAccept() {
 			c.logoutSent = true
 			c.readLazy().phone.logOut()
-			c.send(invitation.Up{Logout: true})
+			c.send(protocol.Up{Logout: true})
 		}
 		progress := c.nextProgress()
 		c.unlockAndFlush()

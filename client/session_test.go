@@ -8,19 +8,20 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 func TestResume(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		confirmed, r := f.sendInvitation(), f.receiveInvitation("1")
-		f.noticeLocal(confirmed, invitation.Notice{Local: invitation.LocalReceivedByRemote, Confirm: "desk"})
+		f.noticeLocal(confirmed, protocol.Notice{Local: invitation.LocalReceivedByRemote, Confirm: "desk"})
 		f.wantReport(invitation.WordConfirmed)
 		refused := f.sendInvitation()
-		f.noticeLocal(refused, invitation.Notice{Local: invitation.LocalRefusedByRemote, Verdict: true})
+		f.noticeLocal(refused, protocol.Notice{Local: invitation.LocalRefusedByRemote, Verdict: true})
 		f.wantReport(invitation.WordDone)
 		settled := f.sendInvitation()
-		f.noticeLocal(settled, invitation.Notice{Local: invitation.LocalRefusedByRemote, Verdict: true, Settled: true})
+		f.noticeLocal(settled, protocol.Notice{Local: invitation.LocalRefusedByRemote, Verdict: true, Settled: true})
 		_, call, result := f.pendingSend()
 		f.wantEvents(LocalInvitationReceivedByPeer, LocalInvitationRefused, LocalInvitationRefused)
 
@@ -47,13 +48,13 @@ func TestResume(t *testing.T) {
 			reports[refused.ID()].Local != invitation.LocalRefusedByRemote {
 			f.Fatalf("reports %+v", reports)
 		}
-		f.wantResend(f.wantRequest(invitation.Send), call)
-		old.notice(invitation.Notice{ID: r.ID(), Side: invitation.Callee, Remote: invitation.RemoteCanceled})
+		f.wantResend(f.wantRequest(protocol.Send), call)
+		old.notice(protocol.Notice{ID: r.ID(), Side: invitation.Callee, Remote: invitation.RemoteCanceled})
 		f.wantEvents() // messages of the old connection are ignored
-		f.link().answer(invitation.Answer{RequestID: call.RequestID, ID: invitation.ID{1}})
+		f.link().answer(protocol.Answer{RequestID: call.RequestID, ID: invitation.ID{1}})
 		f.wantErr(<-result, nil)
-		f.noticeLocal(confirmed, invitation.Notice{Local: invitation.LocalAcceptedByRemote, Verdict: true})
-		f.noticeRemote(r, invitation.Notice{Remote: invitation.RemoteCanceled, Reason: invitation.CallerGone})
+		f.noticeLocal(confirmed, protocol.Notice{Local: invitation.LocalAcceptedByRemote, Verdict: true})
+		f.noticeRemote(r, protocol.Notice{Remote: invitation.RemoteCanceled, Reason: invitation.CallerGone})
 		f.wantEvents(LocalInvitationAccepted, RemoteInvitationCanceled)
 		f.wantViolations()
 	})
@@ -82,20 +83,20 @@ func TestNodeHasLostAnInvitation(t *testing.T) {
 		f.link().receiver.Lost(io.EOF)
 		time.Sleep(firstBackoff)
 		synctest.Wait()
-		f.noticeLocal(told, invitation.Notice{Local: invitation.LocalReceivedByRemote})
+		f.noticeLocal(told, protocol.Notice{Local: invitation.LocalReceivedByRemote})
 		f.wantEvents(LocalInvitationReceivedByPeer)
 		time.Sleep(auditAfter)
-		query := f.wantRequest(invitation.Query)
+		query := f.wantRequest(protocol.Query)
 		if query.ID != untold.ID() {
 			f.Fatalf("asked for %v", query.ID)
 		}
-		f.link().answer(invitation.Answer{RequestID: query.RequestID, Error: invitation.NotFound})
+		f.link().answer(protocol.Answer{RequestID: query.RequestID, Error: invitation.NotFound})
 		f.wantEvents() // the first NOT_FOUND is not final
 		for range 5 {
 			time.Sleep(auditAfter)
 			synctest.Wait()
 			for _, call := range f.link().takeRequests() {
-				f.link().answer(invitation.Answer{RequestID: call.RequestID, Error: invitation.NotFound})
+				f.link().answer(protocol.Answer{RequestID: call.RequestID, Error: invitation.NotFound})
 			}
 		}
 		f.wantEvents(LocalInvitationFailure)
@@ -131,7 +132,7 @@ func TestAwayForLongerThanTheLinger(t *testing.T) {
 		if !f.client.Connected() {
 			f.Fatal("it does not come back")
 		}
-		f.noticeRemote(r, invitation.Notice{Remote: invitation.RemoteInvitationReceived})
+		f.noticeRemote(r, protocol.Notice{Remote: invitation.RemoteInvitationReceived})
 		if report := f.wantReport(invitation.WordDone); report.Remote != invitation.RemoteFailure {
 			f.Fatalf("%+v", report)
 		}
@@ -142,7 +143,7 @@ func TestAwayForLongerThanTheLinger(t *testing.T) {
 func TestRemoteLoginEndsTheSession(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		sent, confirmed, r := f.sendInvitation(), f.sendInvitation(), f.receiveInvitation("1")
-		f.noticeLocal(confirmed, invitation.Notice{Local: invitation.LocalReceivedByRemote, Confirm: "desk"})
+		f.noticeLocal(confirmed, protocol.Notice{Local: invitation.LocalReceivedByRemote, Confirm: "desk"})
 		_, _, result := f.pendingSend()
 		f.wantEvents(LocalInvitationReceivedByPeer)
 		f.link().end(invitation.EndRemoteLogin)
@@ -173,7 +174,7 @@ func TestRemoteLoginEndsTheSession(t *testing.T) {
 			f.Fatalf("a new login resumes: %+v", login)
 		}
 		// An invitation that rang may ring again, but an invitation that this device accepted may not.
-		f.noticeRemote(r, invitation.Notice{Remote: invitation.RemoteInvitationReceived})
+		f.noticeRemote(r, protocol.Notice{Remote: invitation.RemoteInvitationReceived})
 		f.wantEvents(RemoteInvitationReceived)
 		f.wantViolations()
 	})
@@ -186,13 +187,13 @@ func TestAcceptIsNotCarriedIntoAnotherSession(t *testing.T) {
 		r := f.receiveInvitation("1")
 		accepted := make(chan error, 1)
 		go func() { accepted <- r.Accept(f.Context(), "") }()
-		f.wantRequest(invitation.Accept)
+		f.wantRequest(protocol.Accept)
 		f.link().end(invitation.EndRemoteLogin)
 		f.wantErr(<-accepted, invitation.EndRemoteLogin)
 		f.wantEvents(RemoteInvitationFailure)
 		f.wantErr(f.client.Login(f.Context()), nil)
 		for _, state := range []invitation.RemoteState{invitation.RemoteInvitationReceived, invitation.RemoteAccepted} {
-			f.noticeRemote(r, invitation.Notice{Remote: state})
+			f.noticeRemote(r, protocol.Notice{Remote: state})
 			if report := f.wantReport(invitation.WordDone); report.Remote != invitation.RemoteFailure {
 				f.Fatalf("sent %+v", report)
 			}
@@ -227,7 +228,7 @@ func TestSendBeforeLogin(t *testing.T) {
 func TestLogoutWaitsForWhatIsConfirmed(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		confirmed, other := f.sendInvitation(), f.sendInvitation()
-		f.noticeLocal(confirmed, invitation.Notice{Local: invitation.LocalReceivedByRemote, Confirm: "desk"})
+		f.noticeLocal(confirmed, protocol.Notice{Local: invitation.LocalReceivedByRemote, Confirm: "desk"})
 		f.wantReport(invitation.WordConfirmed)
 		result := make(chan error, 1)
 		go func() { result <- f.client.Logout(f.Context()) }()
@@ -237,7 +238,7 @@ func TestLogoutWaitsForWhatIsConfirmed(t *testing.T) {
 		}
 		late := f.client.NewLocalInvitation("bob")
 		f.wantErr(late.Send(f.Context()), ErrNotLoggedIn)
-		f.noticeLocal(confirmed, invitation.Notice{Local: invitation.LocalAcceptedByRemote, Verdict: true})
+		f.noticeLocal(confirmed, protocol.Notice{Local: invitation.LocalAcceptedByRemote, Verdict: true})
 		synctest.Wait()
 		sent := f.link().takeSent()
 		if len(sent) != 2 || sent[0].Word == nil || !sent[1].Logout {
@@ -283,13 +284,13 @@ func TestConfirmBehindALogout(t *testing.T) {
 		if sent := f.link().takeSent(); len(sent) != 1 || !sent[0].Logout {
 			f.Fatalf("sent %v", sent)
 		}
-		f.noticeLocal(l, invitation.Notice{Local: invitation.LocalReceivedByRemote, Confirm: "desk"})
+		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalReceivedByRemote, Confirm: "desk"})
 		f.wantReport(invitation.WordConfirmed)
 		f.link().receiver.Lost(io.EOF)
 		time.Sleep(firstBackoff)
 		synctest.Wait()
 		f.link().takeSent()
-		f.noticeLocal(l, invitation.Notice{Local: invitation.LocalAcceptedByRemote, Verdict: true})
+		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalAcceptedByRemote, Verdict: true})
 		synctest.Wait()
 		sent := f.link().takeSent()
 		if len(sent) != 2 || sent[0].Word == nil || !sent[1].Logout {
@@ -313,7 +314,7 @@ func TestAcceptedWordBehindALogout(t *testing.T) {
 		result := make(chan error, 1)
 		go func() { result <- f.client.Logout(f.Context()) }()
 		synctest.Wait()
-		f.noticeRemote(r, invitation.Notice{Remote: invitation.RemoteAccepted})
+		f.noticeRemote(r, protocol.Notice{Remote: invitation.RemoteAccepted})
 		f.link().receiver.Lost(io.EOF)
 		time.Sleep(firstBackoff)
 		synctest.Wait()
@@ -503,8 +504,8 @@ func TestReplacedByItsOwnGhost(t *testing.T) {
 			f.Fatal("not back")
 		}
 		for range 2 { // it may arrive at two nodes
-			f.link().receiver.Receive(invitation.Down{
-				Ending: &invitation.Ending{End: invitation.EndReplaced, RetryAfter: time.Minute},
+			f.link().receiver.Receive(protocol.Down{
+				Ending: &protocol.Ending{End: invitation.EndReplaced, RetryAfter: time.Minute},
 			})
 			time.Sleep(2 * time.Second)
 			synctest.Wait()
@@ -549,8 +550,8 @@ func TestLinkThatTakesNoMoreIsReplaced(t *testing.T) {
 		f.link().sendErr = io.ErrShortWrite
 		_, _, result := f.pendingSend()
 		time.Sleep(firstBackoff)
-		call := f.wantRequest(invitation.Send)
-		f.link().answer(invitation.Answer{RequestID: call.RequestID, ID: invitation.ID{1}})
+		call := f.wantRequest(protocol.Send)
+		f.link().answer(protocol.Answer{RequestID: call.RequestID, ID: invitation.ID{1}})
 		f.wantErr(<-result, nil)
 		if f.node.dials() != 2 {
 			f.Fatal(f.node.dials())

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/device"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -128,16 +129,16 @@ func (c *Client) endOverslept() {
 // resumed returns the state for a repeated send. An unanswered send normally states no remaining time, so a node would
 // restart the timer. To prevent that, an overdue send is reported as already sent, with 1 ms left. The node continues a
 // call that still rings, and ends any other call without ringing.
-func (l *LocalInvitation) resumed() *invitation.Resumed {
+func (l *LocalInvitation) resumed() *protocol.Resumed {
 	if l.overdue && l.machine.State() == invitation.LocalIdle {
-		return &invitation.Resumed{Local: invitation.LocalSentToRemote, Remaining: time.Millisecond}
+		return &protocol.Resumed{Local: invitation.LocalSentToRemote, Remaining: time.Millisecond}
 	}
 	return l.machine.Resumed(l.remaining())
 }
 
 // endExpired ends an incoming invitation as the node does when nobody has answered it.
 func endExpired(inv *common) device.Output {
-	return inv.machine().Notice(&invitation.Notice{
+	return inv.machine().Notice(&protocol.Notice{
 		ID: inv.id(), Side: invitation.Callee, Peer: inv.peer,
 		Remote: invitation.RemoteFailure, Code: uint8(invitation.RemoteExpire), Reason: invitation.Expired,
 	})

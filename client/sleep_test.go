@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -30,7 +31,7 @@ func (f *fixture) goOnline() {
 // ringFor offers an invitation that expires after d.
 func (f *fixture) ringFor(key string, d time.Duration) *RemoteInvitation {
 	r := f.receiveInvitation(key)
-	f.noticeRemote(r, invitation.Notice{Remote: invitation.RemoteInvitationReceived, Remaining: d})
+	f.noticeRemote(r, protocol.Notice{Remote: invitation.RemoteInvitationReceived, Remaining: d})
 	return r
 }
 
@@ -61,7 +62,7 @@ func TestSleepDuringAnAttempt(t *testing.T) {
 		f.client.Reconnect()
 		synctest.Wait()
 		SetWallClock(f.client, 8*time.Minute)
-		f.link().receiver.Receive(invitation.Down{Welcome: &invitation.Welcome{Stamp: 9}})
+		f.link().receiver.Receive(protocol.Down{Welcome: &protocol.Welcome{Stamp: 9}})
 		if calls := f.link().takeRequests(); len(calls) > 0 || l.Reason() != invitation.OutcomeForgotten {
 			f.Errorf("the client has sent %v, and the call is %v", calls, l.State())
 		}
@@ -95,7 +96,7 @@ func TestShortSleep(t *testing.T) {
 // TestSleepDuringASend: a send is unanswered when the device sleeps for longer than the no-response time. Afterwards
 // the send is repeated with no time left, because the node may have made the call and ended it long ago.
 func TestSleepDuringASend(t *testing.T) {
-	for slept, want := range map[time.Duration]invitation.Resumed{
+	for slept, want := range map[time.Duration]protocol.Resumed{
 		29 * time.Second: {},
 		30 * time.Second: {Local: invitation.LocalSentToRemote, Remaining: time.Millisecond},
 	} {
@@ -104,7 +105,7 @@ func TestSleepDuringASend(t *testing.T) {
 			f.goOffline()
 			SetWallClock(f.client, slept)
 			f.goOnline()
-			if got := f.wantRequest(invitation.Send).Resumed; got == nil || *got != want {
+			if got := f.wantRequest(protocol.Send).Resumed; got == nil || *got != want {
 				f.Errorf("after %v the send is resumed as %+v", slept, got)
 			}
 		})
@@ -135,7 +136,7 @@ func TestCallAfterSleep(t *testing.T) {
 		time.Sleep(time.Second)
 		f.goOnline()
 		f.wantEvents(LocalInvitationFailure)
-		if again := f.wantRequest(invitation.Send); again.Key != first.Key || !old.State().Terminal() {
+		if again := f.wantRequest(protocol.Send); again.Key != first.Key || !old.State().Terminal() {
 			f.Errorf("the client has sent %+v, and the old call is %v", again, old.State())
 		}
 		if busy := f.node.logins[len(f.node.logins)-1].Busy.For; busy != time.Hour-time.Second {
@@ -167,7 +168,7 @@ func TestClockIsSetWithAnotherCarrier(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		l := f.sendInvitation()
 		SetWallClock(f.client, time.Hour)
-		f.noticeLocal(l, invitation.Notice{Local: invitation.LocalReceivedByRemote})
+		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalReceivedByRemote})
 		f.goOffline()
 		time.Sleep(time.Minute)
 		f.wantEvents(LocalInvitationReceivedByPeer)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/gobwas/ws"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -76,7 +77,7 @@ func newSocket(carrier *WebSocket, conn net.Conn, early *bufio.Reader, receiver 
 }
 
 // Say implements [Link].
-func (l *socket) Say(up invitation.Up) error {
+func (l *socket) Say(up protocol.Up) error {
 	return l.sendFrame(wire.ClientFrame{Up: up})
 }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/device"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -13,8 +14,8 @@ type machine interface {
 	ID() invitation.ID
 	Word() invitation.Word
 	Settled() bool
-	Notice(n *invitation.Notice) device.Output
-	Current(n *invitation.Notice) bool
+	Notice(n *protocol.Notice) device.Output
+	Current(n *protocol.Notice) bool
 	Rejected(err invitation.CallError) device.Output
 	Forget() device.Output
 }
@@ -249,7 +250,7 @@ func endAbandoned(reason invitation.Reason) func(*common) device.Output {
 		if inv.local.machine.Confirmed() != "" {
 			return inv.machine().Forget()
 		}
-		return inv.machine().Notice(&invitation.Notice{
+		return inv.machine().Notice(&protocol.Notice{
 			ID: inv.id(), Side: invitation.Caller, Peer: inv.peer, Local: invitation.LocalCanceled,
 			Reason: reason, Verdict: true, Settled: true,
 		})

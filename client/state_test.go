@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -13,21 +14,21 @@ import (
 func TestWordOfAnEndedInvitationIsRepeated(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		l, r := f.sendInvitation(), f.receiveInvitation("1")
-		f.noticeLocal(l, invitation.Notice{Local: invitation.LocalCanceled, Verdict: true})
-		f.noticeRemote(r, invitation.Notice{Remote: invitation.RemoteFailure, Code: uint8(invitation.RemoteExpire)})
+		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalCanceled, Verdict: true})
+		f.noticeRemote(r, protocol.Notice{Remote: invitation.RemoteFailure, Code: uint8(invitation.RemoteExpire)})
 		f.wantEvents(LocalInvitationCanceled, RemoteInvitationFailure)
 		f.link().takeSent()
-		f.noticeLocal(l, invitation.Notice{Local: invitation.LocalCanceled, Verdict: true})
+		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalCanceled, Verdict: true})
 		if sent := f.link().takeSent(); len(sent) != 0 {
 			f.Fatalf("sent %v, although it was just sent", sent)
 		}
 		for range 3 {
 			time.Sleep(minReportInterval)
-			f.noticeLocal(l, invitation.Notice{Local: invitation.LocalCanceled, Verdict: true})
+			f.noticeLocal(l, protocol.Notice{Local: invitation.LocalCanceled, Verdict: true})
 			if report := f.wantReport(invitation.WordDone); report.Local != invitation.LocalCanceled {
 				f.Fatalf("%+v", report)
 			}
-			f.noticeRemote(r, invitation.Notice{Remote: invitation.RemoteFailure})
+			f.noticeRemote(r, protocol.Notice{Remote: invitation.RemoteFailure})
 			if report := f.wantReport(invitation.WordDone); report.Remote != invitation.RemoteFailure {
 				f.Fatalf("%+v", report)
 			}
@@ -40,14 +41,14 @@ func TestWordOfAnEndedInvitationIsRepeated(t *testing.T) {
 func TestSettledInvitationNeverRingsAgain(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		r := f.receiveInvitation("1")
-		f.noticeRemote(r, invitation.Notice{Remote: invitation.RemoteRefused, Settled: true})
+		f.noticeRemote(r, protocol.Notice{Remote: invitation.RemoteRefused, Settled: true})
 		f.wantEvents(RemoteInvitationRefused)
 		f.link().takeSent()
-		f.noticeRemote(r, invitation.Notice{Remote: invitation.RemoteInvitationReceived})
+		f.noticeRemote(r, protocol.Notice{Remote: invitation.RemoteInvitationReceived})
 		if report := f.wantReport(invitation.WordDone); report.Remote != invitation.RemoteRefused {
 			f.Fatalf("%+v", report)
 		}
-		f.noticeRemote(r, invitation.Notice{Remote: invitation.RemoteRefused, Settled: true})
+		f.noticeRemote(r, protocol.Notice{Remote: invitation.RemoteRefused, Settled: true})
 		if sent := f.link().takeSent(); len(sent) != 0 {
 			f.Fatalf("sent %v", sent)
 		}
@@ -81,7 +82,7 @@ func TestEndedInvitationsAreBounded(t *testing.T) {
 		var sent []*LocalInvitation
 		for range 5 {
 			l := f.sendInvitation()
-			f.noticeLocal(l, invitation.Notice{Local: invitation.LocalRefusedByRemote, Verdict: true})
+			f.noticeLocal(l, protocol.Notice{Local: invitation.LocalRefusedByRemote, Verdict: true})
 			sent = append(sent, l)
 		}
 		reconnect := func() []invitation.Word {
@@ -105,7 +106,7 @@ func TestEndedInvitationsAreBounded(t *testing.T) {
 func TestManyWords(t *testing.T) {
 	withClient(t, Options{MaxEnded: invitation.MaxLoginWords + 10}, func(f *fixture) {
 		for range invitation.MaxLoginWords + 10 {
-			f.noticeLocal(f.sendInvitation(), invitation.Notice{Local: invitation.LocalRefusedByRemote, Verdict: true})
+			f.noticeLocal(f.sendInvitation(), protocol.Notice{Local: invitation.LocalRefusedByRemote, Verdict: true})
 		}
 		f.link().receiver.Lost(io.EOF)
 		time.Sleep(firstBackoff)
@@ -122,22 +123,22 @@ func TestInvitationsOfAnEarlierProgram(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		id := invitation.ID{1}
 		for name, tt := range map[string]struct {
-			n    invitation.Notice
+			n    protocol.Notice
 			sent bool
 		}{
 			"ended": {
-				invitation.Notice{Side: invitation.Caller, Local: invitation.LocalCanceled, Verdict: true}, true,
+				protocol.Notice{Side: invitation.Caller, Local: invitation.LocalCanceled, Verdict: true}, true,
 			},
-			"ended without verdict": {invitation.Notice{Side: invitation.Caller, Local: invitation.LocalCanceled}, true},
+			"ended without verdict": {protocol.Notice{Side: invitation.Caller, Local: invitation.LocalCanceled}, true},
 			"asks to confirm": {
-				invitation.Notice{Side: invitation.Caller, Local: invitation.LocalReceivedByRemote, Confirm: "desk"}, false,
+				protocol.Notice{Side: invitation.Caller, Local: invitation.LocalReceivedByRemote, Confirm: "desk"}, false,
 			},
 			"settled": {
-				invitation.Notice{Side: invitation.Caller, Local: invitation.LocalCanceled, Verdict: true, Settled: true}, false,
+				protocol.Notice{Side: invitation.Caller, Local: invitation.LocalCanceled, Verdict: true, Settled: true}, false,
 			},
-			"accepted by it": {invitation.Notice{Side: invitation.Callee, Remote: invitation.RemoteAccepted}, true},
+			"accepted by it": {protocol.Notice{Side: invitation.Callee, Remote: invitation.RemoteAccepted}, true},
 			"ended and settled": {
-				invitation.Notice{Side: invitation.Callee, Remote: invitation.RemoteCanceled, Settled: true}, false,
+				protocol.Notice{Side: invitation.Callee, Remote: invitation.RemoteCanceled, Settled: true}, false,
 			},
 		} {
 			tt.n.ID = id
@@ -151,12 +152,12 @@ func TestInvitationsOfAnEarlierProgram(t *testing.T) {
 		f.wantEvents()
 		// While a send is unanswered, the notice may be about that send.
 		_, call, result := f.pendingSend()
-		ended := invitation.Notice{ID: id, Side: invitation.Caller, Local: invitation.LocalRefusedByRemote, Verdict: true}
+		ended := protocol.Notice{ID: id, Side: invitation.Caller, Local: invitation.LocalRefusedByRemote, Verdict: true}
 		f.link().notice(ended)
 		if reports := f.link().takeReports(); len(reports) != 0 {
 			f.Fatalf("sent %v", reports)
 		}
-		f.link().answer(invitation.Answer{RequestID: call.RequestID, ID: id, Notice: &ended})
+		f.link().answer(protocol.Answer{RequestID: call.RequestID, ID: id, Notice: &ended})
 		f.wantErr(<-result, nil)
 		f.wantEvents(LocalInvitationRefused)
 	})

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -36,7 +37,7 @@ func checkKey(key string) error {
 }
 
 // checkTerms returns an error that names the first rule that an invitation breaks.
-func checkTerms(t *invitation.Terms) error {
+func checkTerms(t *protocol.Terms) error {
 	if why := t.Refusal(); why != nil {
 		return callError(invitation.InvalidArgument, 0, why)
 	}

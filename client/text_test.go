@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -21,7 +22,7 @@ func TestRefuseRepairsItsResponse(t *testing.T) {
 			withClient(t, Options{}, func(f *fixture) {
 				r := f.receiveInvitation("1")
 				go r.Refuse(f.Context(), c.response) //nolint:errcheck // it is never answered
-				if got := f.wantRequest(invitation.Refuse).Response; got != c.want || r.Response() != got {
+				if got := f.wantRequest(protocol.Refuse).Response; got != c.want || r.Response() != got {
 					f.Errorf("the response is %.20q with %d bytes", got, len(got))
 				}
 				f.wantCause(f.receiveInvitation("2").Accept(f.Context(), c.response), "the response "+c.cause)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gobwas/ws"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -25,7 +26,7 @@ func answerLogin(t *testing.T, p *peer, login *wire.Login) {
 	go discard(p.conn)
 	defer p.conn.Close()
 	refuse := func(cause invitation.Cause) {
-		p.send(invitation.Down{Ending: &invitation.Ending{End: invitation.EndUnauthorized, Refusal: cause.Refusal()}})
+		p.send(protocol.Down{Ending: &protocol.Ending{End: invitation.EndUnauthorized, Refusal: cause.Refusal()}})
 	}
 	switch login.Token {
 	case "good":
@@ -35,7 +36,7 @@ func answerLogin(t *testing.T, p *peer, login *wire.Login) {
 		refuse(invitation.TokenOtherUser)
 	case "unchecked":
 		payload, _ := wire.EncodeDown(nil, p.codec, wire.ServerFrame{
-			Down: invitation.Down{Welcome: &invitation.Welcome{Stamp: 8}},
+			Down: protocol.Down{Welcome: &protocol.Welcome{Stamp: 8}},
 			Info: &wire.Info{Version: wire.ProtocolVersion, User: "bob"},
 		})
 		p.raw(ws.NewFrame(p.op(), true, payload))

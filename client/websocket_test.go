@@ -16,6 +16,7 @@ import (
 
 	"github.com/gobwas/ws"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -73,7 +74,7 @@ func (p *peer) receive() wire.ClientFrame {
 	return frame
 }
 
-func (p *peer) payload(down invitation.Down) []byte {
+func (p *peer) payload(down protocol.Down) []byte {
 	f := wire.ServerFrame{Down: down}
 	if down.Welcome != nil {
 		f.Info = &wire.Info{Version: wire.ProtocolVersion}
@@ -92,7 +93,7 @@ func (p *peer) op() ws.OpCode {
 	return ws.OpBinary
 }
 
-func (p *peer) send(down invitation.Down) { p.raw(ws.NewFrame(p.op(), true, p.payload(down))) }
+func (p *peer) send(down protocol.Down) { p.raw(ws.NewFrame(p.op(), true, p.payload(down))) }
 
 func (p *peer) raw(frames ...ws.Frame) {
 	for _, f := range frames {
@@ -100,7 +101,7 @@ func (p *peer) raw(frames ...ws.Frame) {
 	}
 }
 
-func (p *peer) welcome() { p.send(invitation.Down{Welcome: &invitation.Welcome{Stamp: 7}}) }
+func (p *peer) welcome() { p.send(protocol.Down{Welcome: &protocol.Welcome{Stamp: 7}}) }
 
 // pipeCarrier returns a carrier whose connections are pipes to the function `serve`.
 func pipeCarrier(carrier *WebSocket, serve func(conn net.Conn)) *WebSocket {
@@ -178,22 +179,22 @@ func playCallee(t *testing.T, conn net.Conn) {
 		return
 	}
 	id := invitation.NewID("alice", "phone", send.Key)
-	n := invitation.Notice{ID: id, Side: invitation.Caller, Peer: "bob", Local: invitation.LocalSentToRemote}
-	p.send(invitation.Down{Answer: &invitation.Answer{RequestID: send.RequestID, ID: id, Notice: &n}})
+	n := protocol.Notice{ID: id, Side: invitation.Caller, Peer: "bob", Local: invitation.LocalSentToRemote}
+	p.send(protocol.Down{Answer: &protocol.Answer{RequestID: send.RequestID, ID: id, Notice: &n}})
 	n.Local, n.Confirm = invitation.LocalReceivedByRemote, "desk"
-	p.send(invitation.Down{Notice: &n})
+	p.send(protocol.Down{Notice: &n})
 	if w := p.receive().Up.Word; w == nil || w.Kind != invitation.WordConfirmed || w.Named != "desk" {
 		t.Errorf("report %+v", w)
 	}
 	n.Local, n.Confirm, n.Response, n.Verdict = invitation.LocalAcceptedByRemote, "", "yes", true
-	p.send(invitation.Down{Notice: &n})
+	p.send(protocol.Down{Notice: &n})
 	if w := p.receive().Up.Word; w == nil || w.Kind != invitation.WordDone || w.Local != invitation.LocalAcceptedByRemote {
 		t.Errorf("report %+v", w)
 	}
 	if !p.receive().Up.Logout {
 		t.Error("no logout")
 	}
-	p.send(invitation.Down{Ending: &invitation.Ending{End: invitation.EndLoggedOut}})
+	p.send(protocol.Down{Ending: &protocol.Ending{End: invitation.EndLoggedOut}})
 	if op, _ := p.frame(); op != ws.OpClose {
 		t.Errorf("opcode %v, want a close frame", op)
 	}
@@ -277,8 +278,8 @@ func TestWebSocketBehindASlowCarrier(t *testing.T) {
 
 type deafReceiver struct{}
 
-func (deafReceiver) Receive(invitation.Down) {}
-func (deafReceiver) Lost(error)              {}
+func (deafReceiver) Receive(protocol.Down) {}
+func (deafReceiver) Lost(error)            {}
 
 func TestWebSocketPings(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -327,7 +328,7 @@ func TestWebSocketEnds(t *testing.T) {
 		want string
 	}{
 		"ending": {func(p *peer) {
-			p.send(invitation.Down{Ending: &invitation.Ending{End: invitation.EndShutdown, RetryAfter: time.Second}})
+			p.send(protocol.Down{Ending: &protocol.Ending{End: invitation.EndShutdown, RetryAfter: time.Second}})
 		}, "SHUTDOWN"},
 		"close code": {func(p *peer) {
 			p.raw(ws.NewCloseFrame(ws.NewCloseFrameBody(4001, "slow")))
@@ -351,7 +352,7 @@ func TestWebSocketEnds(t *testing.T) {
 		}, "over the limit"},
 		"unknown version": {func(p *peer) {
 			payload, _ := wire.EncodeDown(nil, p.codec, wire.ServerFrame{
-				Down: invitation.Down{Welcome: &invitation.Welcome{}}, Info: &wire.Info{Version: 9},
+				Down: protocol.Down{Welcome: &protocol.Welcome{}}, Info: &wire.Info{Version: 9},
 			})
 			p.raw(ws.NewBinaryFrame(payload))
 		}, "BAD_VERSION"},
@@ -401,7 +402,7 @@ func TestWebSocketMessageInParts(t *testing.T) {
 			p, _ := upgrade(t, conn)
 			p.welcome()
 			p.raw(ws.NewBinaryFrame([]byte{0xfa, 0x06, 0x00})) // field 111
-			offer := p.payload(invitation.Down{Notice: &invitation.Notice{
+			offer := p.payload(protocol.Down{Notice: &protocol.Notice{
 				ID: invitation.ID{1}, Side: invitation.Callee, Peer: "bob", Content: strings.Repeat("x", invitation.MaxContent),
 				Remote: invitation.RemoteInvitationReceived,
 			}})
@@ -494,7 +495,7 @@ func TestWebSocketWriteThatHangs(t *testing.T) {
 			t.Fatalf("given up after %v", took)
 		}
 		send := p.receive().Up.Call
-		p.send(invitation.Down{Answer: &invitation.Answer{RequestID: send.RequestID, ID: invitation.ID{1}}})
+		p.send(protocol.Down{Answer: &protocol.Answer{RequestID: send.RequestID, ID: invitation.ID{1}}})
 		if err := <-sent; err != nil {
 			t.Fatal(err)
 		}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/saved"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -30,7 +31,7 @@ const (
 )
 
 // isFinal reports whether an event is a record, which is still of use after a long time.
-func isFinal(e *invitation.Event) bool { return isCopied(e) || e.Kind == invitation.EventGroupEnded }
+func isFinal(e *protocol.Event) bool { return isCopied(e) || e.Kind == invitation.EventGroupEnded }
 
 // BacklogBounds is for package ringfleet. It returns the bounds of each backlog.
 func (c Config) BacklogBounds() saved.Bounds {
@@ -49,7 +50,7 @@ func (s *Stream) UseBacklogs(open func(sink string) saved.Backlog) {
 }
 
 // SinksOf returns the names of the sinks that receive an event.
-func (s *Stream) SinksOf(e *invitation.Event) (names []string) {
+func (s *Stream) SinksOf(e *protocol.Event) (names []string) {
 	for _, n := range s.senders {
 		if n.wants(e) {
 			names = append(names, n.config.Name)
@@ -65,7 +66,7 @@ func (s *Stream) EraseOverdue(user invitation.User) {
 	s.distribute()
 	for _, n := range s.senders {
 		n.mu.Lock()
-		overdue := map[*invitation.Event]bool{}
+		overdue := map[*protocol.Event]bool{}
 		firstFresh := n.queue.unsaved
 		if n.failing { // all events are overdue
 			firstFresh = nil
@@ -75,7 +76,7 @@ func (s *Stream) EraseOverdue(user invitation.User) {
 				overdue[e.event] = true
 			}
 		}
-		n.queue.export(func(e *invitation.Event) bool { return overdue[e] }, func(q *queued) {
+		n.queue.export(func(e *protocol.Event) bool { return overdue[e] }, func(q *queued) {
 			n.finished = append(n.finished, q)
 		})
 		n.unlock()
@@ -93,7 +94,7 @@ const (
 
 // row is an event that is in the backlog, or on its way there. sender.mu guards it.
 type row struct {
-	event   *invitation.Event
+	event   *protocol.Event
 	state   rowState
 	written bool // the store has the event
 	listed  bool // it is in sender.changed
@@ -301,7 +302,7 @@ func (n *sender) write(ctx context.Context, rows []row) error {
 }
 
 // savedForm returns an event as the store may keep it.
-func (c *Config) savedForm(e *invitation.Event) saved.Event {
+func (c *Config) savedForm(e *protocol.Event) saved.Event {
 	bare := withoutTexts(e)
 	sum := sha256.Sum256(c.encode(bare).Body)
 	key := saved.Key{At: e.At / 1_000, Hash: int64(binary.BigEndian.Uint64(sum[:]))}
@@ -312,14 +313,14 @@ func (c *Config) savedForm(e *invitation.Event) saved.Event {
 }
 
 // losesTexts reports whether the saved form of an event lacks a text that the event has.
-func (c *Config) losesTexts(e *invitation.Event) bool {
+func (c *Config) losesTexts(e *protocol.Event) bool {
 	hasEndText := e.CallEnd != nil && e.CallEnd.Text != ""
 	hasTexts := hasEndText || e.Content != "" || e.Response != ""
 	return hasTexts && !c.SaveContent
 }
 
 // withoutTexts returns a copy of an event without the texts that users have written.
-func withoutTexts(e *invitation.Event) *invitation.Event {
+func withoutTexts(e *protocol.Event) *protocol.Event {
 	bare := *e
 	bare.Content, bare.Response = "", ""
 	if e.CallEnd != nil {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -25,7 +26,7 @@ func BenchmarkEmit(b *testing.B) {
 		b.Fatal(err)
 	}
 	defer s.Close()
-	all := make([]*invitation.Event, b.N)
+	all := make([]*protocol.Event, b.N)
 	for i := range all {
 		all[i] = event(i, invitation.EventSent)
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -78,7 +79,7 @@ func (r *recording) Deliver(_ context.Context, batch []events.Encoded) error {
 // TestForgottenNeverReplacesAnOutcome: an outcome that is queued or copied is followed by "forgotten". The receiver
 // gets only the first outcome, from this node or from the node that has the copy.
 func TestForgottenNeverReplacesAnOutcome(t *testing.T) {
-	with := func(outcome invitation.Outcome) *invitation.Event {
+	with := func(outcome invitation.Outcome) *protocol.Event {
 		e := event(1, invitation.EventEnded)
 		e.Outcome = outcome
 		return e

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/saved"
 	"github.com/ringfleet/ringfleet/internal/core/strength"
 	"github.com/ringfleet/ringfleet/internal/peer/replica"
@@ -58,21 +59,21 @@ type ownCopy struct {
 
 // keptCopy is an outcome of another node.
 type keptCopy struct {
-	event invitation.Event
+	event protocol.Event
 	since time.Time // when it was first queued
 	sinks []string  // as in Undelivered
 }
 
 // isCopied reports whether another node keeps a copy of an event. That is so for the events that a node cannot recreate
 // from the reports of devices. This file calls these events outcomes.
-func isCopied(e *invitation.Event) bool {
+func isCopied(e *protocol.Event) bool {
 	return e.Kind == invitation.EventEnded || e.Kind == invitation.EventCallEnded || e.Member != nil
 }
 
 // copyID returns the id under which the tables have an outcome. An invitation and its call can both have an undelivered
 // outcome, so the call's id is the invitation's id with a different last byte. A one-sided call end gets an id of its
 // own, because a device can forge it and it must not replace the real one.
-func copyID(e *invitation.Event) invitation.ID {
+func copyID(e *protocol.Event) invitation.ID {
 	id := e.ID
 	switch {
 	case e.Member != nil:
@@ -163,13 +164,13 @@ func (c *copies) lockOf(id invitation.ID) *sync.Mutex {
 }
 
 // Early copies an outcome that may still change to another node. It is delivered only if this node is lost.
-func (s *Stream) Early(e *invitation.Event) {
+func (s *Stream) Early(e *protocol.Event) {
 	s.copies.replicate(&queued{event: e, since: time.Now()}, true)
 }
 
 // Withdraw drops an outcome that was passed to [Stream.Early], because it will not be emitted. It returns false if the
 // stream has kept a stronger outcome of that invitation instead.
-func (s *Stream) Withdraw(e *invitation.Event) bool {
+func (s *Stream) Withdraw(e *protocol.Event) bool {
 	withdrawn := true
 	s.copies.update(copyID(e), func(o *ownCopy) {
 		if withdrawn = o.event == e; withdrawn {
@@ -179,7 +180,7 @@ func (s *Stream) Withdraw(e *invitation.Event) bool {
 	return withdrawn
 }
 
-func strengthOf(e *invitation.Event) strength.Level { return strength.Of(e.Outcome, e.Reason) }
+func strengthOf(e *protocol.Event) strength.Level { return strength.Of(e.Outcome, e.Reason) }
 
 // replicate sends a copy of an outcome to another node. An outcome never replaces one that has precedence over it. If
 // the outcome with precedence is already queued, replicate returns false. If it is an early outcome, it replaces the
@@ -263,7 +264,7 @@ func (c *copies) narrow(q *queued) {
 }
 
 // backupOf returns the node that has, or would get, the copy of an invitation's outcome.
-func (c *copies) backupOf(e *invitation.Event) string {
+func (c *copies) backupOf(e *protocol.Event) string {
 	if known, ok := c.own.Get(keyOf(copyID(e), "")); ok && known.Value.node != "" {
 		return known.Value.node
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -27,7 +28,7 @@ type peersOf struct {
 }
 
 // Backup implements events.Peers.
-func (f peersOf) Backup(*invitation.Event) string {
+func (f peersOf) Backup(*protocol.Event) string {
 	f.fleet.mu.Lock()
 	defer f.fleet.mu.Unlock()
 	for _, name := range []string{"a", "b", "c"} {
@@ -177,7 +178,7 @@ func TestEndsOfOneCallHaveTheirOwnCopies(t *testing.T) {
 		f.streams["a"].Emit(event(0, invitation.EventEnded))
 		for _, oneSided := range []bool{false, true} {
 			e := event(0, invitation.EventCallEnded)
-			e.CallEnd, e.OneSided = &invitation.CallEnd{Reason: invitation.CallHungUp}, oneSided
+			e.CallEnd, e.OneSided = &protocol.CallEnd{Reason: invitation.CallHungUp}, oneSided
 			f.streams["a"].Emit(e)
 		}
 		time.Sleep(5 * time.Second)

@@ -7,7 +7,7 @@ import (
 	"runtime/debug"
 	"time"
 
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 )
 
 // This file makes a delivery, and applies its result to the events. A failed list is cut into shorter lists, and those
@@ -52,7 +52,7 @@ func (n *sender) callSink(ctx context.Context, batch []outgoing) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, n.config.Timeout)
 	defer cancel()
 	if sink, ok := n.config.Sink.(eventSink); ok {
-		events := make([]*invitation.Event, len(batch))
+		events := make([]*protocol.Event, len(batch))
 		for i, e := range batch {
 			events[i] = e.event
 		}

@@ -12,45 +12,46 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 var update = flag.Bool("update", false, "write docs/backends/event-fields.md, and the samples in events.md")
 
 // samples are the events of one invitation.
-func samples() []*invitation.Event {
+func samples() []*protocol.Event {
 	at := time.Date(2026, 11, 23, 9, 30, 0, 125_000_000, time.UTC)
-	base := invitation.Event{
+	base := protocol.Event{
 		ID: invitation.NewID("alice", "phone", "f0e1d2c3"), Caller: "alice", CallerDevice: "phone", Callee: "bob",
 		ChannelID: "room-7", Content: `{"video": true}`,
 	}
-	of := func(kind invitation.EventKind, after time.Duration, change func(e *invitation.Event)) *invitation.Event {
+	of := func(kind invitation.EventKind, after time.Duration, change func(e *protocol.Event)) *protocol.Event {
 		e := base
 		e.Kind, e.At = kind, at.Add(after).UnixMicro()
 		change(&e)
 		return &e
 	}
-	return []*invitation.Event{
-		of(invitation.EventSent, 0, func(e *invitation.Event) { e.Remaining = 30 * time.Second }),
-		of(invitation.EventCalleeOffline, 1_500*time.Millisecond, func(e *invitation.Event) {
+	return []*protocol.Event{
+		of(invitation.EventSent, 0, func(e *protocol.Event) { e.Remaining = 30 * time.Second }),
+		of(invitation.EventCalleeOffline, 1_500*time.Millisecond, func(e *protocol.Event) {
 			e.Remaining, e.Reason = 28_500*time.Millisecond, invitation.NoResponse
 		}),
-		of(invitation.EventRinging, 6*time.Second, func(e *invitation.Event) { e.Remaining = time.Minute }),
-		of(invitation.EventClose, 9*time.Second, func(e *invitation.Event) {
+		of(invitation.EventRinging, 6*time.Second, func(e *protocol.Event) { e.Remaining = time.Minute }),
+		of(invitation.EventClose, 9*time.Second, func(e *protocol.Event) {
 			e.CalleeDevice, e.Remote, e.Reason = "tablet", invitation.RemoteCanceled, invitation.AnsweredElsewhere
 		}),
-		of(invitation.EventCallerOffline, 10_500*time.Millisecond, func(e *invitation.Event) {
+		of(invitation.EventCallerOffline, 10_500*time.Millisecond, func(e *protocol.Event) {
 			e.CalleeDevice, e.Remaining, e.Reason = "tablet", 13_500*time.Millisecond, invitation.AcceptNotConfirmed
 		}),
-		of(invitation.EventEnded, 11*time.Second+30*time.Millisecond, func(e *invitation.Event) {
+		of(invitation.EventEnded, 11*time.Second+30*time.Millisecond, func(e *protocol.Event) {
 			e.CalleeDevice, e.Outcome, e.Local, e.Response =
 				"tablet", invitation.Accepted, invitation.LocalAcceptedByRemote, "coming"
 			e.SetUp, e.Ring, e.Total = 6*time.Second, 3*time.Second, 11_030*time.Millisecond
 		}),
-		of(invitation.EventGroupEnded, 12*time.Second, func(e *invitation.Event) {
+		of(invitation.EventGroupEnded, 12*time.Second, func(e *protocol.Event) {
 			e.Group, e.Content, e.CalleeDevice, e.Outcome, e.Local =
 				"leak-3", "", "tablet", invitation.Accepted, invitation.LocalAcceptedByRemote
-			e.GroupResult = &invitation.GroupResult{Callees: []invitation.CalleeResult{
+			e.GroupResult = &protocol.GroupResult{Callees: []protocol.CalleeResult{
 				{ID: e.ID, Callee: "bob", CalleeDevice: "tablet", Outcome: e.Outcome, Local: e.Local},
 				{
 					ID: invitation.NewID("alice", "phone", "a1b2c3d4"), Callee: "carol", Outcome: invitation.Canceled,

@@ -9,15 +9,16 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // encode encodes an event as a [Message].
-func (c *Config) encode(e *invitation.Event) Encoded { return c.encodeLate(e, 0) }
+func (c *Config) encode(e *protocol.Event) Encoded { return c.encodeLate(e, 0) }
 
 // encodeLate is encode for an event that has spent a part of its remaining time in the queue.
-func (c *Config) encodeLate(e *invitation.Event, spent time.Duration) Encoded {
+func (c *Config) encodeLate(e *protocol.Event, spent time.Duration) Encoded {
 	subject := e.ID.String()
 	m := &Message{
 		SpecVersion: "1.0", ID: ID(e.Kind, e.ID), Source: c.Source, Type: Type(e.Kind), Subject: subject,
@@ -72,12 +73,12 @@ func (c *Config) encodeLate(e *invitation.Event, spent time.Duration) Encoded {
 	return Encoded{ID: m.ID, Type: m.Type, Subject: subject, Body: marshal(m), Revision: revision}
 }
 
-func (d *Data) setOutcome(e *invitation.Event) {
+func (d *Data) setOutcome(e *protocol.Event) {
 	d.Outcome, d.State, d.Code = e.Outcome.String(), e.Local.String(), e.Code.String()
 }
 
 // setDurations sets how long the steps of an invitation took. A duration of 0 stands for a step that did not happen.
-func (d *Data) setDurations(e *invitation.Event) {
+func (d *Data) setDurations(e *protocol.Event) {
 	if e.Recovered {
 		return
 	}
@@ -91,7 +92,7 @@ func (d *Data) setDurations(e *invitation.Event) {
 }
 
 // setCallEnd sets how a call ended.
-func (d *Data) setCallEnd(e *invitation.Event) {
+func (d *Data) setCallEnd(e *protocol.Event) {
 	if e.CallEnd == nil {
 		return
 	}
@@ -102,7 +103,7 @@ func (d *Data) setCallEnd(e *invitation.Event) {
 	d.NoMedia = e.CallEnd.NoMedia
 	d.CallerMediaMs, d.CalleeMediaMs = optionalMs(e.CallerMediaTime), optionalMs(e.CalleeMediaTime)
 	d.CallerQuality, d.CalleeQuality = qualityData(e.CallerQuality), qualityData(e.CalleeQuality)
-	if e.Media != invitation.MediaResultUnknown {
+	if e.Media != protocol.MediaResultUnknown {
 		d.Media = e.Media.String()
 	}
 	switch by := e.CallEnd.By; {
@@ -125,7 +126,7 @@ func optionalMs(d *time.Duration) *int64 {
 }
 
 // setCallees sets how a call to several users ended for each of them.
-func (d *Data) setCallees(result *invitation.GroupResult) {
+func (d *Data) setCallees(result *protocol.GroupResult) {
 	if result == nil || len(result.Callees) == 0 {
 		return
 	}

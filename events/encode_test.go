@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -25,7 +26,7 @@ func TestEncoding(t *testing.T) {
 		text := rapid.OneOf(rapid.String(), rapid.SampledFrom([]string{
 			"", "plain", `"quoted"\`, "<a&b>", "\x00\u2028\x7f", "你好",
 		}))
-		e := &invitation.Event{
+		e := &protocol.Event{
 			Kind: invitation.EventKind(rapid.IntRange(1, int(invitation.EventGroupEnded)).Draw(t, "kind")),
 			ID:   invitation.NewID("alice", "phone", rapid.StringN(1, 8, 8).Draw(t, "key")),
 			At:   rapid.Int64Range(0, 4e15).Draw(t, "at"), Caller: invitation.User(text.Draw(t, "caller")),
@@ -41,7 +42,7 @@ func TestEncoding(t *testing.T) {
 			Recovered: rapid.Bool().Draw(t, "recovered"),
 		}
 		if e.Kind == invitation.EventGroupEnded {
-			e.GroupResult = &invitation.GroupResult{Callees: []invitation.CalleeResult{
+			e.GroupResult = &protocol.GroupResult{Callees: []protocol.CalleeResult{
 				{
 					ID: e.ID, Callee: e.Callee, CalleeDevice: e.CalleeDevice, Outcome: e.Outcome, Local: e.Local, Code: e.Code,
 					Reason: e.Reason,
@@ -94,7 +95,7 @@ func TestCallEndedEncoding(t *testing.T) {
 	got := make(recordingSink, 1)
 	s := stream(t, events.Config{Sinks: []events.SinkConfig{{Name: "paper", Sink: got, Batch: 1}}})
 	revisions := map[string]bool{}
-	for want, end := range map[string]invitation.CallEnd{
+	for want, end := range map[string]protocol.CallEnd{
 		`"reason":"HUNG_UP","talk_ms":0,"ended_by":"caller"}`: {Reason: invitation.CallHungUp, By: invitation.Caller},
 		`"reason":"LOST","talk_ms":61000,"ended_by":"callee"}`: {
 			Reason: invitation.CallLost, By: invitation.Callee, Talk: 61 * time.Second,
@@ -132,11 +133,11 @@ func TestEncodedBytes(t *testing.T) {
 			"2c8807bc",
 		},
 	} {
-		s.Emit(&invitation.Event{
+		s.Emit(&protocol.Event{
 			Kind: c.kind, ID: id, Caller: "alice", CallerDevice: "phone", Callee: "bob", Content: "<a&b>\xff",
 			Outcome: invitation.Canceled, Local: invitation.LocalCanceled, Missed: true,
-			GroupResult: &invitation.GroupResult{
-				Callees: []invitation.CalleeResult{{ID: id, Callee: "bob", Outcome: invitation.Canceled, Missed: true}},
+			GroupResult: &protocol.GroupResult{
+				Callees: []protocol.CalleeResult{{ID: id, Callee: "bob", Outcome: invitation.Canceled, Missed: true}},
 			},
 		})
 		if e := <-got; !bytes.HasSuffix(e.Body, []byte(c.end)) || e.Revision != c.revision {

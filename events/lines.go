@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -116,7 +117,7 @@ func (c *chain) choose() *entry {
 }
 
 // isUnordered reports whether a receiver must expect an event before the earlier events of its invitation.
-func isUnordered(e *invitation.Event) bool {
+func isUnordered(e *protocol.Event) bool {
 	return e.Kind == invitation.EventCallEnded || e.Member != nil
 }
 

@@ -5,19 +5,20 @@ import (
 	"encoding/hex"
 	"fmt"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // stayID identifies the stay that an event is about. It covers the call's first users, so that a call with a made-up id
 // cannot replace the events of the real call.
-func stayID(e *invitation.Event) (id invitation.ID) {
+func stayID(e *protocol.Event) (id invitation.ID) {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s\n%s\n%s\n%s\n%d", e.ID, e.Caller, e.Callee, e.Member.User, e.Member.Stay))
 	copy(id[:], sum[:])
 	return id
 }
 
 // setMember completes a member_joined or member_left event.
-func (m *Message) setMember(e *invitation.Event) {
+func (m *Message) setMember(e *protocol.Event) {
 	if e.Member == nil {
 		return
 	}
@@ -37,7 +38,7 @@ func (m *Message) setMember(e *invitation.Event) {
 
 // memberRevision returns the [Encoded.Revision] of such an event. The time of a member_joined counts, because a member
 // who was lost joins again in the same stay.
-func memberRevision(e *invitation.Event) string {
+func memberRevision(e *protocol.Event) string {
 	if e.CallEnd == nil {
 		return hash(fmt.Append(nil, e.At))
 	}

@@ -4,21 +4,21 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 )
 
 // Rest is for a node that shuts down. It removes the undelivered events, and returns them grouped by the node that
 // should deliver them instead. It omits the final events, which are left to their copies and to the backlog.
 func (s *Stream) Rest() map[string][]*Undelivered {
 	rest := map[string][]*Undelivered{}
-	s.removeEvents(func(e *invitation.Event) bool { return !isFinal(e) }, func(e *Undelivered) {
+	s.removeEvents(func(e *protocol.Event) bool { return !isFinal(e) }, func(e *Undelivered) {
 		node := s.copies.backupOf(&e.Event) // that node has the copy of the last event, which must come after this one
 		rest[node] = append(rest[node], e)
 	})
 	return rest
 }
 
-func (s *Stream) removeEvents(match func(*invitation.Event) bool, add func(*Undelivered)) {
+func (s *Stream) removeEvents(match func(*protocol.Event) bool, add func(*Undelivered)) {
 	s.distribute()
 	sinks := map[*queued][]string{}
 	var order []*queued
@@ -59,7 +59,7 @@ func (s *Stream) Import(e *Undelivered, age time.Duration) {
 }
 
 // adopt queues another node's event for the sinks with the given names, or for all sinks if there are no names.
-func (s *Stream) adopt(e *invitation.Event, since time.Time, sinks []string) {
+func (s *Stream) adopt(e *protocol.Event, since time.Time, sinks []string) {
 	q := &queued{event: e, since: since}
 	for _, n := range s.senders {
 		if len(sinks) > 0 && !slices.Contains(sinks, n.config.Name) {

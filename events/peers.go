@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/replica"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -13,7 +14,7 @@ import (
 // block.
 type Peers interface {
 	// Backup returns the node that should keep the copy of an invitation's outcome, "" if there is no other node.
-	Backup(e *invitation.Event) string
+	Backup(e *protocol.Event) string
 	// Copy sends a copy to a node, which calls [Stream.Keep]. Actors call it.
 	Copy(node string, e *Undelivered)
 	// Held acknowledges copies to the node that has sent them, which calls [Stream.Held]. Delivered tells a node to drop
@@ -24,7 +25,7 @@ type Peers interface {
 
 // Undelivered is an event that was not delivered yet, as one node sends it to another.
 type Undelivered struct {
-	invitation.Event
+	protocol.Event
 	Age   time.Duration // since it was first queued
 	Sinks []string      // the sinks that have not received it yet; nil: all
 }

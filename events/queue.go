@@ -5,13 +5,14 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/saved"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // queued is an event in the queues of some sinks.
 type queued struct {
-	event *invitation.Event
+	event *protocol.Event
 	since time.Time // when it was first queued
 	left  int32     // sinks that have not finished with it; guarded by Stream.mu
 	// done has the bit of each sink that no longer needs the event, in the order of Config.Sinks. The bit of the last sink
@@ -178,7 +179,7 @@ func (q *queue) dropIfTooOld(e *entry, now time.Time) bool {
 }
 
 // sizeOf estimates the size of an encoded event.
-func sizeOf(e *invitation.Event) int {
+func sizeOf(e *protocol.Event) int {
 	size := len(e.Content) + len(e.Response) + eventBytes
 	for _, p := range [...]invitation.Profile{e.CallerProfile, e.CalleeProfile} {
 		size += len(p.Name) + len(p.Picture)
@@ -187,7 +188,7 @@ func sizeOf(e *invitation.Event) int {
 }
 
 // export passes some events to add, and removes them. Those that are in flight stay until their delivery has ended.
-func (q *queue) export(match func(*invitation.Event) bool, add func(*queued)) {
+func (q *queue) export(match func(*protocol.Event) bool, add func(*queued)) {
 	now := time.Now()
 	var next *entry
 	for e := q.oldest; e != nil; e = next {

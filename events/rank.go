@@ -3,6 +3,7 @@ package events
 import (
 	"cmp"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -17,7 +18,7 @@ const (
 //
 // Of two ended events the stronger outcome wins, and then the later event. Of two group_ended or member_joined events
 // the later event wins. callRank and stayRank weigh the fields of call_ended and member_left.
-func Rank(e *invitation.Event) int64 {
+func Rank(e *protocol.Event) int64 {
 	switch {
 	case !isFinal(e):
 		return 0
@@ -33,7 +34,7 @@ func Rank(e *invitation.Event) int64 {
 
 func rank(class, detail int64) int64 { return (class+1)<<detailBits | min(max(detail, 0), maxDetail) }
 
-func callRank(e *invitation.Event) int64 {
+func callRank(e *protocol.Event) int64 {
 	const twoSided, hungUp, loggedOut, exact, corrected = 16, 8, 4, 2, 1
 	reason := e.CallEnd.Reason
 	class := weight(!e.OneSided, twoSided) +
@@ -48,10 +49,10 @@ func callRank(e *invitation.Event) int64 {
 	return rank(class, maxDetail-cmp.Or(e.Decided, e.At)/1_000)
 }
 
-func stayRank(e *invitation.Event) int64 {
+func stayRank(e *protocol.Event) int64 {
 	const exact, corrected = 2, 1
 	// A node of an earlier release reports only the length of the stay.
-	t := cmp.Or(e.Member.Together, &invitation.Together{Talk: e.CallEnd.Talk, Estimated: e.Estimated})
+	t := cmp.Or(e.Member.Together, &protocol.Together{Talk: e.CallEnd.Talk, Estimated: e.Estimated})
 	return rank(max(weight(!t.Estimated, exact), weight(e.Correction, corrected)), t.Talk.Milliseconds())
 }
 

@@ -5,10 +5,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-func descend(t *testing.T, all ...*invitation.Event) {
+func descend(t *testing.T, all ...*protocol.Event) {
 	t.Helper()
 	limit := int64(1 << 53)
 	for i, e := range all {
@@ -22,8 +23,8 @@ func descend(t *testing.T, all ...*invitation.Event) {
 // TestRanksFollowTheTable lists the events of each kind as the manual does, from the strongest to the weakest.
 func TestRanksFollowTheTable(t *testing.T) {
 	const early, late = math.MinInt64, math.MaxInt64
-	ended := func(o invitation.Outcome, why invitation.Reason, at int64) *invitation.Event {
-		return &invitation.Event{Kind: invitation.EventEnded, Outcome: o, Reason: why, At: at}
+	ended := func(o invitation.Outcome, why invitation.Reason, at int64) *protocol.Event {
+		return &protocol.Event{Kind: invitation.EventEnded, Outcome: o, Reason: why, At: at}
 	}
 	descend(t,
 		ended(invitation.Accepted, 0, late),
@@ -37,13 +38,13 @@ func TestRanksFollowTheTable(t *testing.T) {
 		ended(invitation.Forgotten, 0, late),
 	)
 
-	var calls []*invitation.Event
+	var calls []*protocol.Event
 	for _, oneSided := range []bool{false, true} {
 		for _, why := range []invitation.CallEndReason{invitation.CallHungUp, invitation.CallLoggedOut, invitation.CallLost} {
 			for _, c := range [][2]bool{{false, true}, {false, false}, {true, true}, {true, false}} {
-				end := func(talk time.Duration, at int64) *invitation.Event {
-					return &invitation.Event{
-						Kind: invitation.EventCallEnded, CallEnd: &invitation.CallEnd{Reason: why, Talk: talk}, At: at,
+				end := func(talk time.Duration, at int64) *protocol.Event {
+					return &protocol.Event{
+						Kind: invitation.EventCallEnded, CallEnd: &protocol.CallEnd{Reason: why, Talk: talk}, At: at,
 						OneSided: oneSided, Estimated: c[0], Correction: c[1],
 					}
 				}
@@ -59,19 +60,19 @@ func TestRanksFollowTheTable(t *testing.T) {
 	}
 	descend(t, calls...)
 
-	left := func(estimated, correction bool, ms int) *invitation.Event {
-		together := &invitation.Together{Talk: time.Duration(ms) * time.Millisecond, Estimated: estimated}
-		return &invitation.Event{
-			Kind: invitation.EventMemberLeft, CallEnd: new(invitation.CallEnd), Correction: correction,
-			Member: &invitation.MemberChange{Together: together},
+	left := func(estimated, correction bool, ms int) *protocol.Event {
+		together := &protocol.Together{Talk: time.Duration(ms) * time.Millisecond, Estimated: estimated}
+		return &protocol.Event{
+			Kind: invitation.EventMemberLeft, CallEnd: new(protocol.CallEnd), Correction: correction,
+			Member: &protocol.MemberChange{Together: together},
 		}
 	}
 	descend(t,
 		left(false, false, 2), left(false, true, 1), left(true, true, 3), left(true, false, 5), left(true, false, 4),
 	)
 	descend(t,
-		&invitation.Event{Kind: invitation.EventMemberJoined, Member: new(invitation.MemberChange), At: 2_000},
-		&invitation.Event{Kind: invitation.EventGroupEnded, At: 1_000},
+		&protocol.Event{Kind: invitation.EventMemberJoined, Member: new(protocol.MemberChange), At: 2_000},
+		&protocol.Event{Kind: invitation.EventGroupEnded, At: 1_000},
 	)
 	if call, stay := Rank(calls[5]), Rank(left(true, true, 3)); call != 26<<46 || stay != 2<<46+3 {
 		t.Errorf("ranks that back ends have stored have changed to %d and %d", call, stay)
@@ -82,8 +83,8 @@ func TestRanksFollowTheTable(t *testing.T) {
 func TestCorrectionHasAnotherWebhookID(t *testing.T) {
 	for _, others := range [][]Encoded{nil, {{ID: "other"}}} {
 		id := func(correction bool) string {
-			return batchID(append(others, new(Config).encode(&invitation.Event{
-				Kind: invitation.EventCallEnded, CallEnd: new(invitation.CallEnd), Estimated: true, Correction: correction,
+			return batchID(append(others, new(Config).encode(&protocol.Event{
+				Kind: invitation.EventCallEnded, CallEnd: new(protocol.CallEnd), Estimated: true, Correction: correction,
 			})))
 		}
 		if estimate, retry, correction := id(false), id(false), id(true); estimate != retry || estimate == correction {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -130,9 +131,9 @@ func stream(t *testing.T, config events.Config) *events.Stream {
 	return s
 }
 
-func event(call int, kind invitation.EventKind) *invitation.Event {
+func event(call int, kind invitation.EventKind) *protocol.Event {
 	caller := invitation.User(fmt.Sprint("user", call))
-	return &invitation.Event{
+	return &protocol.Event{
 		Kind: kind, ID: invitation.NewID(caller, "phone", "key"), At: time.Now().UnixMicro(), Caller: caller,
 		CallerDevice: "phone", Callee: "bob", Remaining: 30 * time.Second,
 	}

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -215,12 +216,12 @@ func TestReferenceHasDeliveredFields(t *testing.T) {
 		Links: &events.Links{Base: "https://ring.example", Key: secret}, LinkSent: true,
 	})
 	id := invitation.NewID("alice", "phone", "group")
-	end := &invitation.CallEnd{Talk: time.Minute, Text: "bye", TimeLimit: true, NoMedia: true}
-	left := &invitation.MemberChange{User: "bob", Last: true, Together: &invitation.Together{Estimated: true}}
+	end := &protocol.CallEnd{Talk: time.Minute, Text: "bye", TimeLimit: true, NoMedia: true}
+	left := &protocol.MemberChange{User: "bob", Last: true, Together: &protocol.Together{Estimated: true}}
 	left.MediaTime = new(time.Second)
-	for _, e := range append(samples(), []*invitation.Event{
+	for _, e := range append(samples(), []*protocol.Event{
 		{Kind: invitation.EventCallEnded, ID: id, CallEnd: end, CallerMediaTime: &end.Talk, CalleeMediaTime: &end.Talk},
-		{Kind: invitation.EventMemberJoined, ID: id, Member: &invitation.MemberChange{User: "bob", Invitation: id}},
+		{Kind: invitation.EventMemberJoined, ID: id, Member: &protocol.MemberChange{User: "bob", Invitation: id}},
 		{Kind: invitation.EventMemberLeft, ID: id, Member: left, CallEnd: end},
 		{Kind: invitation.EventCallEnded, ID: id, CallEnd: end, Estimated: true, OneSided: true},
 	}...) {

@@ -4,15 +4,16 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // TestCorrectionIsNoDuplicate: a broker drops an event whose id and revision it has seen.
 func TestCorrectionIsNoDuplicate(t *testing.T) {
 	revision := func(talk int, estimated, correction bool) string {
-		return new(Config).encode(&invitation.Event{
+		return new(Config).encode(&protocol.Event{
 			Kind: invitation.EventCallEnded, Estimated: estimated, Correction: correction,
-			CallEnd: &invitation.CallEnd{Reason: invitation.CallHungUp, Talk: time.Duration(talk) * time.Second},
+			CallEnd: &protocol.CallEnd{Reason: invitation.CallHungUp, Talk: time.Duration(talk) * time.Second},
 		}).Revision
 	}
 	all := map[string]bool{

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/saved"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -91,7 +92,7 @@ func newSender(s *Stream, config SinkConfig) *sender {
 
 // wants reports whether the sink receives an event. An event that closes the notification of a sent event goes only to
 // sinks that receive sent events.
-func (n *sender) wants(e *invitation.Event) bool {
+func (n *sender) wants(e *protocol.Event) bool {
 	return n.gets(e.Kind) && (!e.SentOnly || n.gets(invitation.EventSent))
 }
 

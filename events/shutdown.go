@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 )
 
 // lastSaveTime bounds how long a stream that shuts down waits for the store.
@@ -81,6 +81,6 @@ func (n *sender) reportRest() {
 }
 
 // hasBackup reports whether a node that still serves keeps the copy of an event.
-func (s *Stream) hasBackup(e *invitation.Event) bool {
+func (s *Stream) hasBackup(e *protocol.Event) bool {
 	return isCopied(e) && s.config.Peers != nil && s.config.Peers.Backup(e) != ""
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -23,7 +24,7 @@ type Sink interface {
 // eventSink is a Sink in the node's process, such as the history, that takes the events without their encoding. It must
 // not change them.
 type eventSink interface {
-	DeliverEvents(ctx context.Context, batch []*invitation.Event) error
+	DeliverEvents(ctx context.Context, batch []*protocol.Event) error
 }
 
 // Errors of [Sink.Deliver] with a special meaning.

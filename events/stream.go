@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -145,7 +146,7 @@ func New(config Config) (*Stream, error) {
 
 // Emit queues an event for each sink that wants it. It never blocks. The caller must not change e after that. An
 // outcome is copied to another node of the cluster before Emit returns.
-func (s *Stream) Emit(e *invitation.Event) { s.emit(&queued{event: e, since: time.Now()}) }
+func (s *Stream) Emit(e *protocol.Event) { s.emit(&queued{event: e, since: time.Now()}) }
 
 func (s *Stream) emit(q *queued) {
 	if !slices.ContainsFunc(s.senders, func(n *sender) bool { return n.needs(q) }) {

@@ -4,18 +4,19 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // Some events make a back end wake a phone. Such an order expires with its call, however long other events may wait.
 
 // isWakeOrder reports whether the only purpose of an event is to wake a phone.
-func isWakeOrder(e *invitation.Event) bool {
+func isWakeOrder(e *protocol.Event) bool {
 	return e.Kind == invitation.EventCalleeOffline || e.Kind == invitation.EventCallerOffline
 }
 
 // wakes reports whether a back end may wake a phone because of an event.
-func (c *Config) wakes(e *invitation.Event) bool {
+func (c *Config) wakes(e *protocol.Event) bool {
 	sentWithLinks := e.Kind == invitation.EventSent && c.LinkSent
 	return isWakeOrder(e) || sentWithLinks
 }
@@ -44,7 +45,7 @@ func (e *entry) isExpiredOrder(now time.Time) bool {
 
 // outgoing is an event in a delivery.
 type outgoing struct {
-	event *invitation.Event
+	event *protocol.Event
 	spent time.Duration // is subtracted from its remaining time
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -59,7 +60,7 @@ func TestAnOrderToWakeAPhoneExpiresWithItsCall(t *testing.T) {
 			}
 			defer stream.Close()
 			for _, kind := range c.kinds {
-				stream.Emit(&invitation.Event{Kind: kind, At: time.Now().UnixMicro(), Remaining: 30 * time.Second})
+				stream.Emit(&protocol.Event{Kind: kind, At: time.Now().UnixMicro(), Remaining: 30 * time.Second})
 			}
 			err = stream.Drain(t.Context())
 			if got := strings.Join(sink.got, ", "); err != nil || got != c.want {

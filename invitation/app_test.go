@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/load/judge"
 	"github.com/ringfleet/ringfleet/internal/verify/sim/phone"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -19,7 +20,7 @@ type app struct {
 	name     string
 	lastConn uint64 // stays when the connection is lost
 	sends    int
-	last     invitation.Call    // the newest request
+	last     protocol.Call      // the newest request
 	outgoing map[string]*object // by the name in the script
 	keyed    map[string]*object // by send key
 	incoming map[invitation.ID]*object
@@ -62,7 +63,7 @@ func (p *app) drop() {
 	p.w.put(p.name, "detach", func() { p.w.Disconnect(p.id(), conn) })
 }
 
-func (p *app) send(call invitation.Call, name string) {
+func (p *app) send(call protocol.Call, name string) {
 	p.sends++
 	if call.Key == "" {
 		call.Key = fmt.Sprintf("key-%d", p.sends)
@@ -82,33 +83,33 @@ func (p *app) send(call invitation.Call, name string) {
 		p.keyed[o.line.Key] = o
 	}
 	out, err := p.SendLine(o.line)
-	p.result(invitation.Send, name, out, err)
+	p.result(protocol.Send, name, out, err)
 }
 
 func (p *app) cancel(name string) {
-	l := phone.NewLine(invitation.Call{})
+	l := phone.NewLine(protocol.Call{})
 	if o := p.outgoing[name]; o != nil {
 		l = o.line
 	}
 	out, err := p.Cancel(l)
-	p.result(invitation.Cancel, name, out, err)
+	p.result(protocol.Cancel, name, out, err)
 }
 
-func (p *app) answer(request invitation.Request, id invitation.ID, response string) {
+func (p *app) answer(request protocol.Request, id invitation.ID, response string) {
 	o := p.incoming[id]
 	if o == nil { // the application has no object to call; a hostile client asks anyway
-		p.request(invitation.Call{Request: request, ID: id, Response: response})
+		p.request(protocol.Call{Request: request, ID: id, Response: response})
 		return
 	}
 	reply := p.Accept
-	if request == invitation.Refuse {
+	if request == protocol.Refuse {
 		reply = p.Refuse
 	}
 	out, err := reply(o.line, response)
 	p.result(request, o.name, out, err)
 }
 
-func (p *app) request(c invitation.Call) { p.handle(p.Request(c), nil) }
+func (p *app) request(c protocol.Call) { p.handle(p.Request(c), nil) }
 
 // repeatLast repeats the newest request with its request id.
 func (p *app) repeatLast() {
@@ -119,14 +120,14 @@ func (p *app) repeatLast() {
 }
 
 // result handles what a method of the phone returned.
-func (p *app) result(request invitation.Request, name string, out phone.Output, err invitation.CallError) {
+func (p *app) result(request protocol.Request, name string, out phone.Output, err invitation.CallError) {
 	if err != invitation.OK {
 		p.w.print("%s = %s %s: %s", p.name, request, name, err.String())
 	}
 	p.handle(out, nil)
 }
 
-func (p *app) receive(d *invitation.Down) {
+func (p *app) receive(d *protocol.Down) {
 	p.w.print("%s < %s", p.name, p.w.down(d))
 	p.handle(p.Take(d), d.Notice)
 	if d.Welcome != nil {
@@ -136,7 +137,7 @@ func (p *app) receive(d *invitation.Down) {
 
 // handle prints and judges the phone's events, and sends its messages. cause is the notice that the phone received, or
 // nil.
-func (p *app) handle(out phone.Output, cause *invitation.Notice) {
+func (p *app) handle(out phone.Output, cause *protocol.Notice) {
 	for i := range out.Events {
 		e := &out.Events[i]
 		o, id := p.object(e)
@@ -164,7 +165,7 @@ func (p *app) object(e *phone.Event) (*object, invitation.ID) {
 }
 
 // sendUp prints and sends a message, if the phone is connected.
-func (p *app) sendUp(up *invitation.Up) {
+func (p *app) sendUp(up *protocol.Up) {
 	what, line := "logout", "log out" // for filters, and for the transcript
 	switch c := up.Call; {
 	case up.Word != nil:
@@ -174,7 +175,7 @@ func (p *app) sendUp(up *invitation.Up) {
 			p.last = *c
 		}
 		name := p.w.names[c.ID]
-		if c.Request == invitation.Send {
+		if c.Request == protocol.Send {
 			name = p.w.names[invitation.NewID(p.User, p.Device, c.Key)] + " to " + string(c.Callee)
 		}
 		if p.Conn == 0 {

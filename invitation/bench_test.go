@@ -7,7 +7,9 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/device"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/session"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/internal/verify/sim/play"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -37,11 +39,11 @@ func newLine(calls int) *line {
 	for i := range calls {
 		l.keys = append(l.keys, fmt.Sprintf("send-key-of-128-bits-%011d", i))
 	}
-	l.host = play.New(invitation.Time(time.Hour), session.Config{SendRate: 1e12, SendBurst: 1 << 30}.WithDefaults(),
+	l.host = play.New(mono.Time(time.Hour), session.Config{SendRate: 1e12, SendBurst: 1 << 30}.WithDefaults(),
 		play.Carrier{
 			Inside:   l.later,
 			Between:  func(_ *facts.Message, arrive func()) { l.later(arrive) },
-			ToDevice: func(conn uint64, down invitation.Down) { l.later(func() { l.hear(conn, down) }) },
+			ToDevice: func(conn uint64, down protocol.Down) { l.later(func() { l.hear(conn, down) }) },
 		})
 	for _, conn := range []uint64{aliceConn, bobConn} {
 		d := deviceOf[conn]
@@ -62,7 +64,7 @@ func (l *line) run() {
 	l.queue = l.queue[:0]
 }
 
-func (l *line) hear(conn uint64, d invitation.Down) {
+func (l *line) hear(conn uint64, d protocol.Down) {
 	n := d.Notice
 	if d.Answer != nil {
 		n = d.Answer.Notice
@@ -78,31 +80,31 @@ func (l *line) hear(conn uint64, d invitation.Down) {
 
 // say passes a message of a device to its home.
 func (l *line) say(conn uint64, out device.Output, id invitation.ID) {
-	say := func(up *invitation.Up) { l.later(func() { l.host.FromDevice(deviceOf[conn], conn, up) }) }
+	say := func(up *protocol.Up) { l.later(func() { l.host.FromDevice(deviceOf[conn], conn, up) }) }
 	if out.Word.Kind != invitation.NoWord {
-		say(&invitation.Up{Word: &out.Word})
+		say(&protocol.Up{Word: &out.Word})
 	}
-	if out.Request != invitation.NoRequest {
+	if out.Request != protocol.NoRequest {
 		l.requests++
-		call := &invitation.Call{Request: out.Request, RequestID: l.requests, ID: id}
-		if out.Request == invitation.Send {
+		call := &protocol.Call{Request: out.Request, RequestID: l.requests, ID: id}
+		if out.Request == protocol.Send {
 			call.Key, call.Callee, call.Content = l.keys[l.calls], "bob", "lunch?"
 		}
-		say(&invitation.Up{Call: call})
+		say(&protocol.Up{Call: call})
 	}
 }
 
 // call makes a whole call: send, ring, and the given request, until both devices have reported the outcome.
-func (l *line) call(b testing.TB, request invitation.Request) {
+func (l *line) call(b testing.TB, request protocol.Request) {
 	l.local, l.remote = device.Local{}, device.Remote{}
 	out, _ := l.local.Send()
 	l.say(aliceConn, out, invitation.ID{})
 	l.run()
 	switch request {
-	case invitation.Accept:
+	case protocol.Accept:
 		out, _ = l.remote.Accept()
 		l.say(bobConn, out, l.remote.ID())
-	case invitation.Refuse:
+	case protocol.Refuse:
 		out, _ = l.remote.Refuse()
 		l.say(bobConn, out, l.remote.ID())
 	default:
@@ -118,7 +120,7 @@ func (l *line) call(b testing.TB, request invitation.Request) {
 
 // BenchmarkWholeCall is a whole call through all machines: no actors, no encoding.
 func BenchmarkWholeCall(b *testing.B) {
-	for _, request := range []invitation.Request{invitation.Accept, invitation.Refuse, invitation.Cancel} {
+	for _, request := range []protocol.Request{protocol.Accept, protocol.Refuse, protocol.Cancel} {
 		b.Run(request.String(), func(b *testing.B) {
 			l := newLine(b.N)
 			l.messages = 0
@@ -134,8 +136,8 @@ func BenchmarkWholeCall(b *testing.B) {
 
 // TestMessages checks how many messages a call takes, including the devices' messages and the messages within a node.
 func TestMessages(t *testing.T) {
-	for request, want := range map[invitation.Request]int{
-		invitation.Accept: 26, invitation.Refuse: 23, invitation.Cancel: 23,
+	for request, want := range map[protocol.Request]int{
+		protocol.Accept: 26, protocol.Refuse: 23, protocol.Cancel: 23,
 	} {
 		l := newLine(1)
 		l.messages = 0

@@ -1,26 +1,9 @@
-// Package invitation has the types of the call-invitation protocol: users, devices and invitations, their states and
-// codes, and the messages between devices and nodes. The state machines are in the packages below it:
+// Package invitation has the words that a node, its hooks and the Go SDK share. All its values are plain data.
 //
-//	device   the client's part: Local on the caller's device, Remote on a callee's device
-//	home     the node's part: a Home for each connected device, an Invitation for each invitation that it has sent
-//	facts    the facts about an invitation that nodes exchange, and the state that follows from them
-//	session  the deployment's limits and its policy for several devices
-//
-// # Purity
-//
-// This package and the packages below it are pure. They use no clock, socket, goroutine, lock, actor or generated type.
-// Time ([Time]) and randomness are arguments, and machines return their effects as data. So internal/verify/sim runs
-// the production code through every interleaving of small scenarios, and through millions of runs of large scenarios.
-//
-// # How agreement works
-//
-// Each side's device is the authority on its own reports (docs/spec.md §7). A caller's device says "confirmed" or
-// "canceled", never both; a callee's device says "accepted" or "failed", never both. The server sends views of the
-// invitation to the devices ([Notice]), and devices send their reports ([Word]). Both may be lost, duplicated and
-// reordered, so each side repeats what was not answered.
-//
-// # Concurrency
-//
-// Values of this package are plain data. [Terms] and [View] are shared by pointer between actors of a node and must not
-// be changed once sent.
+//   - Who and what: [User], [Device], [Profile], and the [ID] of an invitation, which is also the id of its call.
+//   - How an invitation goes: [LocalState], [RemoteState], [Timers], and at the end an [Outcome] with a [Reason].
+//   - Why a request has failed: a [CallError], and a [Refusal] with the exact [Cause]. [End] says why a node has closed a
+//     connection. docs/codes.md lists all their values.
+//   - What a hook is asked, and what it answers: [Question], [Decision], [Visibility] and [Limits].
+//   - A call: [Member], [Quality], [CallEndReason], and in the call log [MissedCall] and [PastCall].
 package invitation

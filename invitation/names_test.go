@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -51,12 +52,12 @@ func TestNumbersAndNames(t *testing.T) {
 				"CALLEE_BUSY, 14 UNKNOWN",
 		},
 		{
-			names[invitation.Request](invitation.Requests + 1),
+			names[protocol.Request](protocol.Requests + 1),
 			"0 none, 1 send, 2 cancel, 3 accept, 4 refuse, 5 query, 6 UNKNOWN",
 		},
 		{names[invitation.WordKind](7), "0 NONE, 1 SEEN, 2 CONFIRMED, 3 DONE, 4 SENT, 5 ACCEPTING, 6 UNKNOWN"},
 		{
-			names[invitation.Stage](invitation.Stages + 1),
+			names[protocol.Stage](protocol.Stages + 1),
 			"0 OFFERING, 1 RINGING, 2 ACCEPTING, 3 CONFIRMED, 4 ENDED, 5 UNKNOWN",
 		},
 		{names[invitation.Side](4), "0 none, 1 caller, 2 callee, 3 UNKNOWN"},

@@ -4,12 +4,13 @@ import (
 	"fmt"
 
 	"github.com/ringfleet/ringfleet/internal/core/device"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/verify/sim/phone"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // down returns a message of the server as a transcript has it.
-func (w *world) down(d *invitation.Down) string {
+func (w *world) down(d *protocol.Down) string {
 	switch {
 	case d.Welcome != nil:
 		return "welcome"
@@ -23,7 +24,7 @@ func (w *world) down(d *invitation.Down) string {
 	return fmt.Sprintf("ending %d %s", d.Ending.End, d.Ending.End.String())
 }
 
-func (w *world) answer(a *invitation.Answer) string {
+func (w *world) answer(a *protocol.Answer) string {
 	s := fmt.Sprintf("answer #%d %s %s", a.RequestID, a.Request, a.Error.String())
 	if a.RetryAfter != 0 {
 		s += " retry after " + seconds(a.RetryAfter)
@@ -34,7 +35,7 @@ func (w *world) answer(a *invitation.Answer) string {
 	return s
 }
 
-func (w *world) notice(n *invitation.Notice) string {
+func (w *world) notice(n *protocol.Notice) string {
 	state := n.Local.String()
 	if n.Side == invitation.Callee {
 		state = n.Remote.String()
@@ -79,7 +80,7 @@ func (w *world) word(word invitation.Word) string {
 }
 
 // event returns an event as a transcript has it. cause is the notice that brought it about, or nil.
-func (o *object) event(e *phone.Event, cause *invitation.Notice) string {
+func (o *object) event(e *phone.Event, cause *protocol.Notice) string {
 	side, code, text := "Remote", invitation.RemoteError(e.Code).String(), ""
 	switch {
 	case e.Side == invitation.Caller:

@@ -14,8 +14,8 @@ type Roster struct {
 	ID       ID   // the id of the call, which is the same for all members
 	Open     bool // everybody who was invited may join, leave and return
 	Members  []Member
-	Returned Return // set only in the [Notice] of an invitation
-	// ReturnedName is as in [Adder].
+	Returned Return // set only while an invitation rings
+	// ReturnedName is the display name of Returned.From, if it is known.
 	ReturnedName string
 }
 
@@ -26,7 +26,7 @@ type Member struct {
 	State   MemberState
 	Hold    bool // the member has put the call on hold
 	Leads   bool // toward this device the member has the caller's part, for example in the negotiation of media
-	// LegID is the [CallMessage.PeerLegID] of the member; 0: unknown. When it changes, messages and media begin again.
+	// LegID identifies the member's app in the call; 0: unknown. When it changes, messages and media begin again.
 	LegID  uint32
 	Inputs Inputs // the member's microphone and camera
 	// Cancelable is set while the member rings because this device's user has added the member.
@@ -51,28 +51,6 @@ func (s MemberState) String() string {
 
 // Seated reports whether the member is connected or reconnecting.
 func (s MemberState) Seated() bool { return s == MemberConnected || s == MemberReconnecting }
-
-// Addition makes an invitation lead into a group call. A device sets one of the first two fields, and its node the rest.
-type Addition struct {
-	To   ID   // the id of the sender's [Leg] in that call
-	Open bool // the invitations of a [Call.Group] begin an open call
-
-	Roster *Roster // as the callee sees it
-	Seats  string  // for the callee's node; not a text
-	For    Adder
-	// Limits are the limits of the device in For, or nil. Only the node that sends the invitation has them.
-	Limits *Limits
-	// Session is the [Login.Session] of the device in For. Only the node that sends the invitation has it.
-	Session string
-}
-
-// LegGroup is what a device knows of its group call. A node uses the first three fields only without a valid ticket.
-type LegGroup struct {
-	ID    ID     // from the last [Roster]
-	Name  string // until the caller of an open call has a Roster: its [Call.Group]
-	Users []User // the seated members of the last Roster
-	Hears []User // the members from whom the media is connected
-}
 
 // Room lets a member join the call's room on a LiveKit server.
 type Room struct {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/internal/load/judge"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -103,15 +104,15 @@ func (w *world) connection(command string, p *app) {
 
 func (w *world) request(command string, args []string) {
 	p, rest := w.phone(args[0]), args[1:]
-	requests := map[string]invitation.Request{
-		"accept": invitation.Accept, "refuse": invitation.Refuse, "cancel": invitation.Cancel, "query": invitation.Query,
-		"send": invitation.Send,
+	requests := map[string]protocol.Request{
+		"accept": protocol.Accept, "refuse": protocol.Refuse, "cancel": protocol.Cancel, "query": protocol.Query,
+		"send": protocol.Send,
 	}
 	switch command {
 	case "raw":
-		p.request(invitation.Call{Request: requests[rest[0]], ID: w.id(rest[1]), Response: text(rest[2:])})
+		p.request(protocol.Call{Request: requests[rest[0]], ID: w.id(rest[1]), Response: text(rest[2:])})
 	case "query":
-		p.request(invitation.Call{Request: invitation.Query, ID: w.id(rest[0])})
+		p.request(protocol.Call{Request: protocol.Query, ID: w.id(rest[0])})
 	default:
 		p.answer(requests[command], w.id(rest[0]), text(rest[1:]))
 	}
@@ -138,7 +139,7 @@ func (w *world) abort(id invitation.ID) {
 
 // send carries out `send P to U as c1 option…`.
 func (w *world) send(args []string) {
-	c := invitation.Call{Request: invitation.Send, Callee: invitation.User(args[2])}
+	c := protocol.Call{Request: protocol.Send, Callee: invitation.User(args[2])}
 	for _, option := range args[5:] {
 		key, value, _ := strings.Cut(option, "=")
 		switch key {

@@ -9,8 +9,10 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/internal/load/judge"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/internal/verify/sim/phone"
 	"github.com/ringfleet/ringfleet/internal/verify/sim/play"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -62,7 +64,7 @@ func newWorld(t testing.TB) *world {
 
 // start makes the nodes, by the config that the script has given.
 func (w *world) start() {
-	w.Cluster = play.New(invitation.Time(time.Hour), w.config, play.Carrier{
+	w.Cluster = play.New(mono.Time(time.Hour), w.config, play.Carrier{
 		Inside:   func(arrive func()) { w.queue = append(w.queue, delivery{arrive: arrive}) },
 		Between:  func(m *facts.Message, arrive func()) { who, what := nameOf(m); w.put(who, what, arrive) },
 		ToDevice: w.toDevice,
@@ -83,9 +85,9 @@ func nameOf(m *facts.Message) (who, what string) {
 	switch {
 	case r.End != invitation.RemoteIdle:
 		what = "END"
-	case r.Reply == invitation.Accept:
+	case r.Reply == protocol.Accept:
 		what = "ACCEPT"
-	case r.Reply == invitation.Refuse:
+	case r.Reply == protocol.Refuse:
 		what = "REFUSE"
 	case r.Seen:
 		what = "SEEN"
@@ -100,7 +102,7 @@ func (w *world) print(format string, args ...any) {
 	w.lines = append(w.lines, w.clock()+" "+fmt.Sprintf(format, args...))
 }
 
-func (w *world) clock() string { return seconds(w.Now.Sub(invitation.Time(time.Hour))) }
+func (w *world) clock() string { return seconds(w.Now.Sub(mono.Time(time.Hour))) }
 
 func seconds(d time.Duration) string {
 	return strconv.FormatFloat(d.Round(time.Millisecond).Seconds(), 'f', -1, 64) + "s"
@@ -169,17 +171,17 @@ func (w *world) advance(d time.Duration) {
 	}
 }
 
-func (w *world) setClock(now invitation.Time) {
+func (w *world) setClock(now mono.Time) {
 	w.Now, w.ticked = now, 0
 	for _, p := range w.phones {
 		p.Now = now
 	}
 }
 
-func (w *world) deadline() invitation.Time {
+func (w *world) deadline() mono.Time {
 	next := w.Deadline()
 	for _, p := range w.phones {
-		next = invitation.Earliest(next, p.Deadline())
+		next = mono.Earliest(next, p.Deadline())
 	}
 	return next
 }
@@ -191,7 +193,7 @@ func (w *world) tick() {
 	}
 }
 
-func (w *world) toDevice(conn uint64, down invitation.Down) {
+func (w *world) toDevice(conn uint64, down protocol.Down) {
 	for _, p := range w.phones {
 		if p.Conn == conn {
 			w.put(p.name, downName(down), func() {
@@ -203,7 +205,7 @@ func (w *world) toDevice(conn uint64, down invitation.Down) {
 	}
 }
 
-func downName(d invitation.Down) string {
+func downName(d protocol.Down) string {
 	switch {
 	case d.Welcome != nil:
 		return "welcome"

@@ -53,7 +53,7 @@ type Payload struct {
 	// CallerName and CallerPicture are the caller's [invitation.Profile].
 	CallerName    string `json:"caller_name,omitempty"`
 	CallerPicture string `json:"caller_picture,omitempty"`
-	// Video, Separate and Interrupts are as in [invitation.Notice]. A close has only Video.
+	// Video, Separate and Interrupts are as in [protocol.Notice]. A close has only Video.
 	Video      bool `json:"video,omitempty,string"`
 	Separate   bool `json:"separate,omitempty,string"`
 	Interrupts bool `json:"interrupts,omitempty,string"`

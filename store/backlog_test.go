@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/saved"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/store"
@@ -16,7 +17,7 @@ var hookLine = saved.Line{Cluster: "ours", Sink: "hook"}
 func waiting(caller invitation.User, at time.Time) saved.Event {
 	return saved.Event{
 		Key: saved.Key{At: at.UnixMilli(), Hash: -int64(caller[0]) << 50},
-		Event: &invitation.Event{
+		Event: &protocol.Event{
 			Kind: invitation.EventEnded, ID: invitation.ID{0, 1, caller[0]}, At: at.UnixMicro(), Caller: caller, Callee: "zoe",
 		},
 	}
@@ -79,10 +80,10 @@ func testErasedBacklog(t *testing.T, d database) {
 		all = append(all, waiting(caller, sampleTime(1)))
 	}
 	all[1].Event.Callee = "eve"
-	all[2].Event.Member = &invitation.MemberChange{User: "eve"}
-	all[3].Event.GroupCall = &invitation.GroupCall{ID: invitation.ID{0, 1}, Caller: "eve"}
-	all[4].Event.GroupResult = &invitation.GroupResult{
-		Callees: []invitation.CalleeResult{{ID: invitation.ID{0, 1}, Callee: "eve"}},
+	all[2].Event.Member = &protocol.MemberChange{User: "eve"}
+	all[3].Event.GroupCall = &protocol.GroupCall{ID: invitation.ID{0, 1}, Caller: "eve"}
+	all[4].Event.GroupResult = &protocol.GroupResult{
+		Callees: []protocol.CalleeResult{{ID: invitation.ID{0, 1}, Callee: "eve"}},
 	}
 	must(t, b.Add(ctx, all, "", day))
 	d.exec(t, `CREATE TABLE earlier AS SELECT * FROM ringfleet_backlog`)

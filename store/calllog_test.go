@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/store"
 )
@@ -62,7 +63,7 @@ func testDeleted(t *testing.T, d database) {
 	same(t, "marks after the erasure", d.count(t, "ringfleet_deleted"), 0)
 }
 
-func elsewhere(name string, caller, callee invitation.User, at int) *invitation.Event {
+func elsewhere(name string, caller, callee invitation.User, at int) *protocol.Event {
 	e := ended(name, caller, callee, invitation.Canceled, at)
 	e.Reason = invitation.AnsweredElsewhere
 	return e
@@ -70,7 +71,7 @@ func elsewhere(name string, caller, callee invitation.User, at int) *invitation.
 
 func testFailedTeam(t *testing.T, d database) {
 	s := d.open(t)
-	team := func(name string, at int) (loser, winner *invitation.Event) {
+	team := func(name string, at int) (loser, winner *protocol.Event) {
 		loser, winner = elsewhere(name, "alice", "bob", at), ended(name+"!", "alice", "carol", invitation.Lost, at+30)
 		loser.Group, winner.Group, winner.CalleeDevice, winner.Unattended = name, name, "phone", true
 		return loser, winner
@@ -94,7 +95,7 @@ func testFailedTeam(t *testing.T, d database) {
 func testMerged(t *testing.T, d database) {
 	s := d.open(t)
 	intoGroup := ended("added", "alice", "carol", invitation.Accepted, 1)
-	intoGroup.GroupCall = &invitation.GroupCall{ID: invitation.NewID("alice", "phone", "group"), Caller: "alice"}
+	intoGroup.GroupCall = &protocol.GroupCall{ID: invitation.NewID("alice", "phone", "group"), Caller: "alice"}
 	add(t, s, intoGroup,
 		elsewhere("merged", "bob", "alice", 0), ended("joined", "alice", "bob", invitation.Accepted, 1),
 		elsewhere("lie", "carol", "alice", 0),

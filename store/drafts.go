@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/saved"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -111,7 +112,7 @@ func (d Drafts) Disown(ctx context.Context) error {
 
 // ErasedSince returns a function that reports whether an event names a user who was erased at or after a time. Such an
 // erasure has deleted the event's draft.
-func (d Drafts) ErasedSince(ctx context.Context, since time.Time) (func(*invitation.Event) bool, error) {
+func (d Drafts) ErasedSince(ctx context.Context, since time.Time) (func(*protocol.Event) bool, error) {
 	var erased erasures
 	err := d.store.do(ctx, opDrafts, "", func() error {
 		return d.store.transact(ctx, func(tx *sql.Tx) (err error) {
@@ -163,7 +164,7 @@ func isCertain(reason invitation.CallEndReason, oneSided bool) bool {
 }
 
 // deleteEndedDrafts deletes the drafts that some events have made needless.
-func deleteEndedDrafts(ctx context.Context, tx *sql.Tx, events []*invitation.Event) error {
+func deleteEndedDrafts(ctx context.Context, tx *sql.Tx, events []*protocol.Event) error {
 	var subjects []string
 	for _, e := range events {
 		if e.CallEnd != nil && isCertain(e.CallEnd.Reason, e.OneSided) {

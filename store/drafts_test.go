@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/saved"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/store"
@@ -16,10 +17,10 @@ import (
 // The times in these tests are hours, so that the round trips to the database do not show.
 func hoursAgo(n int) time.Time { return time.Now().Add(-time.Duration(n) * time.Hour) }
 
-func callEnd(caller invitation.User, reason invitation.CallEndReason, hours int) *invitation.Event {
-	return &invitation.Event{
+func callEnd(caller invitation.User, reason invitation.CallEndReason, hours int) *protocol.Event {
+	return &protocol.Event{
 		Kind: invitation.EventCallEnded, ID: invitation.ID{0, 1, caller[0]}, At: hoursAgo(20).UnixMicro(), Caller: caller,
-		Callee: "zoe", CallEnd: &invitation.CallEnd{Reason: reason, Talk: time.Duration(hours) * time.Hour},
+		Callee: "zoe", CallEnd: &protocol.CallEnd{Reason: reason, Talk: time.Duration(hours) * time.Hour},
 	}
 }
 
@@ -38,7 +39,7 @@ func process(s *store.Store, name string) store.Drafts {
 func settled(t *testing.T, s *store.Store, wait time.Duration) string {
 	t.Helper()
 	_, _, err := process(s, "leader").Settle(t.Context(), saved.Settlement{
-		Wait: wait, Now: time.Now(), Age: day, Sinks: func(*invitation.Event) []string { return []string{hookLine.Sink} },
+		Wait: wait, Now: time.Now(), Age: day, Sinks: func(*protocol.Event) []string { return []string{hookLine.Sink} },
 	})
 	must(t, err)
 	page, err := s.Backlog(hookLine).Due(t.Context(), time.Now(), time.Time{}, []string{"leader"}, 100)
@@ -89,7 +90,7 @@ func testDraftsOfRecordedEnds(t *testing.T, d database) {
 	must(t, a.Put(ctx, []saved.Draft{draft("ann"), draft("ben"), draft("cat"), draft("dan")}))
 	liar, group := callEnd("dan", invitation.CallHungUp, 0), callEnd("eve", invitation.CallHungUp, 1)
 	liar.OneSided = true
-	group.GroupCall = &invitation.GroupCall{ID: group.ID, Caller: group.Caller, Callee: group.Callee}
+	group.GroupCall = &protocol.GroupCall{ID: group.ID, Caller: group.Caller, Callee: group.Callee}
 	add(t, s, callEnd("ann", invitation.CallHungUp, 1), callEnd("ben", invitation.CallLost, 2),
 		callEnd("cat", invitation.CallLost, 1), liar, group)
 	same(t, "rows", d.count(t, "ringfleet_drafts"), 3)

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -279,7 +280,7 @@ func (e erasures) covers(user invitation.User, at int64) bool {
 
 // apply returns what may be stored of an event about its caller and its callee, or nil. An invitation into a group call
 // is stored without the user who was erased.
-func (e erasures) apply(event *invitation.Event) *invitation.Event {
+func (e erasures) apply(event *protocol.Event) *protocol.Event {
 	caller, callee := e.covers(event.Caller, millisOf(event)), e.covers(event.Callee, millisOf(event))
 	switch {
 	case len(e) == 0, !caller && !callee && event.GroupCall == nil:
@@ -301,7 +302,7 @@ func (e erasures) apply(event *invitation.Event) *invitation.Event {
 
 // memberHashes returns the members of a group call's event, without the erased users whom the event names. The other
 // erased users stay, because the store cannot compute their hashes.
-func (e erasures) memberHashes(event *invitation.Event) string {
+func (e erasures) memberHashes(event *protocol.Event) string {
 	if len(e) == 0 {
 		return event.MemberHashes
 	}

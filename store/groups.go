@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -23,12 +24,12 @@ const (
 )
 
 // callHash identifies a group call, which its id alone does not.
-func callHash(c *invitation.GroupCall) string {
+func callHash(c *protocol.GroupCall) string {
 	return hashOf(invitation.User(c.ID.String()) + "\n" + c.Caller + "\n" + c.Callee)[:32]
 }
 
 // groupValues returns call_id, call_hash, caller_began and callee_began for the outcome of an invitation.
-func groupValues(e *invitation.Event) []any {
+func groupValues(e *protocol.Event) []any {
 	c := e.GroupCall
 	if c == nil {
 		return []any{"", "", false, false}
@@ -65,7 +66,7 @@ type historyRow struct {
 	Record
 
 	callHash               string // "" for the first invitation of a call, unless one of its users was erased
-	members                string // see [invitation.Event.MemberHashes]
+	members                string // see [protocol.Event.MemberHashes]
 	callerMain, calleeMain bool
 	hasStays               bool
 }
@@ -82,10 +83,10 @@ const upsertStay = `INSERT INTO ringfleet_stays AS s (` + stayColumns + `) VALUE
 		(NOT s.estimated, s.estimated AND s.corrected, s.talk_ms)`
 
 // stayRows returns the rows for upsertStay.
-func stayRows(events []*invitation.Event, erased erasures) *batch[callUser] {
+func stayRows(events []*protocol.Event, erased erasures) *batch[callUser] {
 	rows := new(batch[callUser])
 	for _, e := range events {
-		m, end := cmp.Or(e.Member, new(invitation.MemberChange)), e.CallEnd
+		m, end := cmp.Or(e.Member, new(protocol.MemberChange)), e.CallEnd
 		if end == nil || e.GroupCall == nil || erased.covers(m.User, millisOf(e)) {
 			continue
 		}
@@ -94,7 +95,7 @@ func stayRows(events []*invitation.Event, erased erasures) *batch[callUser] {
 			key.user = hashOf(m.User)
 		}
 		// A node of an earlier release reports only the length of the stay.
-		t := cmp.Or(m.Together, &invitation.Together{Talk: end.Talk, Estimated: e.Estimated})
+		t := cmp.Or(m.Together, &protocol.Together{Talk: end.Talk, Estimated: e.Estimated})
 		rows.add(key, e.GroupCall.ID.String(), key.call, key.user, int64(m.Stay), millisOf(e), t.Talk.Milliseconds(),
 			int(end.Reason), end.By == 0, m.Last, end.TimeLimit, t.Estimated, e.Correction, e.Unconfirmed.Milliseconds(),
 			int(e.Media), qualityText(m.Quality), storable(erased.memberHashes(e)), end.NoMedia, mediaColumn(m.MediaTime))
@@ -107,10 +108,10 @@ type callUser struct{ call, user string }
 
 // attendance is the sum of a user's stays, with the end of the latest stay.
 type attendance struct {
-	end                        invitation.CallEnd // without By
+	end                        protocol.CallEnd // without By
 	endedAt                    int64
 	unconfirmed                time.Duration
-	media                      invitation.MediaResult
+	media                      protocol.MediaResult
 	mediaTime                  *time.Duration
 	qualities                  string // for parseQuality
 	met                        string // the MemberHashes of all stays
@@ -127,7 +128,7 @@ var selectAttendances = fmt.Sprintf(`SELECT call_hash, user_hash, ended_at, tota
 			count(*) FILTER (WHERE media = %[1]d) OVER w AS connected, string_agg(quality, ' ') OVER w AS qualities,
 			string_agg(met, ' ') OVER w AS all_met, CAST(sum(media_ms) OVER w AS BIGINT) AS total_media_ms
 		FROM ringfleet_stays WHERE call_id IN (%%s) WINDOW w AS (PARTITION BY call_hash, user_hash)) AS s
-	WHERE stay = latest`, invitation.MediaResultConnected)
+	WHERE stay = latest`, protocol.MediaResultConnected)
 
 // addGroups completes the records of a query for viewer, who may be "". It reads nothing if they have no group call.
 func (s *Store) addGroups(ctx context.Context, page []historyRow, viewer invitation.User) error {
@@ -179,7 +180,7 @@ func (r *historyRow) groupHash() string {
 	if r.callHash != "" {
 		return r.callHash
 	}
-	return callHash(&invitation.GroupCall{ID: r.ID, Caller: r.Caller, Callee: r.Callee})
+	return callHash(&protocol.GroupCall{ID: r.ID, Caller: r.Caller, Callee: r.Callee})
 }
 
 func (r *historyRow) addStays(found map[callUser]attendance, viewer invitation.User) {

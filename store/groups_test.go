@@ -9,21 +9,22 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/store"
 )
 
-func into(c *invitation.GroupCall, e *invitation.Event) *invitation.Event {
+func into(c *protocol.GroupCall, e *protocol.Event) *protocol.Event {
 	e.GroupCall = c
 	return e
 }
 
-func memberLeft(c *invitation.GroupCall, user invitation.User, stay, talk int, estimated bool) *invitation.Event {
-	return &invitation.Event{
+func memberLeft(c *protocol.GroupCall, user invitation.User, stay, talk int, estimated bool) *protocol.Event {
+	return &protocol.Event{
 		Kind: invitation.EventMemberLeft, ID: c.ID, Caller: c.Caller, Callee: c.Callee, At: after(stay + talk).UnixMicro(),
-		GroupCall: c, Member: &invitation.MemberChange{User: user, Stay: uint64(stay)}, Estimated: estimated,
-		CallEnd: &invitation.CallEnd{Talk: time.Duration(talk) * time.Second},
+		GroupCall: c, Member: &protocol.MemberChange{User: user, Stay: uint64(stay)}, Estimated: estimated,
+		CallEnd: &protocol.CallEnd{Talk: time.Duration(talk) * time.Second},
 	}
 }
 
@@ -48,9 +49,9 @@ func talks(t *testing.T, s *store.Store, user invitation.User) string {
 
 func testGroupCall(t *testing.T, d database) {
 	s, first := d.open(t), ended("first", "alice", "bob", invitation.Accepted, 0)
-	c := &invitation.GroupCall{ID: first.ID, Caller: "alice", Callee: "bob"}
-	madeUp := &invitation.GroupCall{ID: first.ID, Caller: "mallory", Callee: "bob"}
-	events := []*invitation.Event{
+	c := &protocol.GroupCall{ID: first.ID, Caller: "alice", Callee: "bob"}
+	madeUp := &protocol.GroupCall{ID: first.ID, Caller: "mallory", Callee: "bob"}
+	events := []*protocol.Event{
 		first, into(c, callEnded(first, 90, false)),
 		into(c, ended("missed", "alice", "carol", invitation.Undelivered, 5)),
 		into(c, ended("added", "alice", "carol", invitation.Accepted, 10)),
@@ -90,7 +91,7 @@ func testGroupCall(t *testing.T, d database) {
 }
 
 func testOpenCall(t *testing.T, d database) {
-	s, c := d.open(t), &invitation.GroupCall{ID: invitation.NewID("alice", "phone", "open"), Caller: "alice"}
+	s, c := d.open(t), &protocol.GroupCall{ID: invitation.NewID("alice", "phone", "open"), Caller: "alice"}
 	add(t, s, into(c, ended("b", "alice", "bob", invitation.Refused, 1)),
 		into(c, ended("c", "alice", "carol", invitation.Accepted, 2)),
 		into(c, ended("d", "alice", "dave", invitation.Accepted, 3)),
@@ -101,13 +102,13 @@ func testOpenCall(t *testing.T, d database) {
 }
 
 // listing makes an event list some users of its call.
-func listing(e *invitation.Event, users ...invitation.User) *invitation.Event {
+func listing(e *protocol.Event, users ...invitation.User) *protocol.Event {
 	e.MemberHashes = outcomes.MemberHashes(e.GroupCall.ID, users)
 	return e
 }
 
 // entering makes a member_left begin its stay at a time of the wall clock.
-func entering(e *invitation.Event, at int) *invitation.Event {
+func entering(e *protocol.Event, at int) *protocol.Event {
 	e.Member.Stay = uint64(after(at).UnixMilli())
 	return e
 }
@@ -130,15 +131,15 @@ func members(t *testing.T, s *store.Store, user invitation.User) string {
 }
 
 // transfer returns the events of a call in which the desk hands a patient over to a doctor, and leaves first.
-func transfer() (rings, stays []*invitation.Event) {
+func transfer() (rings, stays []*protocol.Event) {
 	first := ended("first", "patient", "desk", invitation.Accepted, 0)
-	c := &invitation.GroupCall{ID: first.ID, Caller: "patient", Callee: "desk"}
+	c := &protocol.GroupCall{ID: first.ID, Caller: "patient", Callee: "desk"}
 	second := listing(into(c, ended("second", "desk", "doctor", invitation.Accepted, 20)), "patient", "desk")
 	first.CallerProfile.Name, first.CalleeProfile.Name = "Pat", "Desk"
 	second.CallerProfile.Name, second.CalleeProfile.Name = "Desk", "Doc"
 	joined := memberLeft(c, "patient", 0, 15, false)
 	joined.Kind, joined.CallEnd = invitation.EventMemberJoined, nil
-	return []*invitation.Event{first, second, joined}, []*invitation.Event{
+	return []*protocol.Event{first, second, joined}, []*protocol.Event{
 		listing(memberLeft(c, "desk", 0, 16, false), "patient"),
 		listing(memberLeft(c, "doctor", 20, 40, false), "patient"),
 		memberLeft(c, "patient", 0, 56, false),
@@ -177,18 +178,18 @@ func testErasingAMember(t *testing.T, d database) {
 }
 
 func testMissedAfterAll(t *testing.T, d database) {
-	s, c := d.open(t), &invitation.GroupCall{ID: invitation.NewID("alice", "phone", "open"), Caller: "alice"}
-	inTeam := func(e *invitation.Event, group string, team bool) *invitation.Event {
+	s, c := d.open(t), &protocol.GroupCall{ID: invitation.NewID("alice", "phone", "open"), Caller: "alice"}
+	inTeam := func(e *protocol.Event, group string, team bool) *protocol.Event {
 		e.Group, e.Team = group, team
 		return e
 	}
-	away := func(name string, at int) *invitation.Event {
+	away := func(name string, at int) *protocol.Event {
 		return ended(name, "alice", "bob", invitation.Undelivered, at)
 	}
-	taken := func(name string, at int) *invitation.Event {
+	taken := func(name string, at int) *protocol.Event {
 		return ended(name, "alice", "carol", invitation.Accepted, at)
 	}
-	events := []*invitation.Event{
+	events := []*protocol.Event{
 		inTeam(away("team", 0), "team", true), inTeam(taken("team!", 2), "team", true),
 		inTeam(away("conference", 1), "all", false), inTeam(taken("conference!", 3), "all", false),
 		into(c, away("before", 10)), entering(memberLeft(c, "bob", 20, 10, false), 20), into(c, away("after", 40)),
@@ -208,7 +209,7 @@ func testEscalatedTeam(t *testing.T, d database) {
 	busy := ended("busy", "alice", "bob", invitation.Refused, 0)
 	taken := ended("taken", "alice", "dave", invitation.Accepted, 20)
 	busy.Reason = invitation.CalleeBusy
-	for _, e := range []*invitation.Event{busy, taken} {
+	for _, e := range []*protocol.Event{busy, taken} {
 		e.Group, e.Team = "team", true
 		add(t, s, e)
 	}
@@ -236,10 +237,10 @@ func testErasedMemberHashes(t *testing.T, d database) {
 // testIndependentTeams needs PostgreSQL.
 func testIndependentTeams(t *testing.T, d database) {
 	s := d.open(t)
-	ring := func(group string, callee invitation.User, outcome invitation.Outcome) []*invitation.Event {
+	ring := func(group string, callee invitation.User, outcome invitation.Outcome) []*protocol.Event {
 		e := ended(group+string(callee), "alice", callee, outcome, 1)
 		e.Group, e.Team = group, true
-		return []*invitation.Event{e}
+		return []*protocol.Event{e}
 	}
 	add(t, s, ring("slow", "bob", invitation.Undelivered)...)
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
@@ -249,7 +250,7 @@ func testIndependentTeams(t *testing.T, d database) {
 	_, err = tx.ExecContext(ctx, "SELECT 1 FROM ringfleet_history FOR UPDATE")
 	must(t, err)
 	done := make(chan error, 2)
-	start := func(events []*invitation.Event, waiting int) {
+	start := func(events []*protocol.Event, waiting int) {
 		go func() { done <- s.AddEvents(ctx, events) }()
 		for d.count(t, "pg_stat_activity WHERE wait_event_type = 'Lock'") < waiting {
 			must(t, ctx.Err())
@@ -263,7 +264,7 @@ func testIndependentTeams(t *testing.T, d database) {
 	must(t, errors.Join(<-done, <-done))
 	same(t, "missed", names(t, s, store.Query{User: "bob", Unanswered: true}), "")
 
-	var many []*invitation.Event
+	var many []*protocol.Event
 	for i := range 300 {
 		many = append(many, ring(fmt.Sprint(i), "erin", invitation.Accepted)...)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/store"
 )
@@ -80,7 +81,7 @@ func testEstimatedCallEnds(t *testing.T, d database) {
 func testClaimedCalls(t *testing.T, d database) {
 	s := d.open(t)
 	accepted := ended("x", "mallory", "alice", invitation.Accepted, 0)
-	claim := func(at int, talk time.Duration) *invitation.Event {
+	claim := func(at int, talk time.Duration) *protocol.Event {
 		e := callEnded(accepted, at, true)
 		e.Recovered, e.CallEnd.Talk = true, talk
 		return e
@@ -109,7 +110,7 @@ func testHigherRankWins(t *testing.T, d database) {
 	for i := range 120 {
 		user := invitation.User(fmt.Sprint("user", i))
 		accepted := ended("x", user, "bob", invitation.Accepted, 0)
-		var best *invitation.Event
+		var best *protocol.Event
 		for _, n := range random.Perm(len(reasons))[:2] {
 			e := callEnded(accepted, n+1, coin())
 			switch i % 3 {
@@ -117,7 +118,7 @@ func testHigherRankWins(t *testing.T, d database) {
 				e = ended("x", user, "bob", facts.OutcomeOf(reasons[n]), n)
 				e.Reason, e.Recovered = reasons[n], coin()
 			case 1:
-				e = memberLeft(&invitation.GroupCall{ID: e.ID, Caller: user, Callee: "bob"}, user, 1, n+1, coin())
+				e = memberLeft(&protocol.GroupCall{ID: e.ID, Caller: user, Callee: "bob"}, user, 1, n+1, coin())
 			default:
 				e.CallEnd.Reason = invitation.CallEndReason(1 + random.IntN(3))
 				e.Estimated = e.CallEnd.Reason == invitation.CallLost || coin()

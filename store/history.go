@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/strength"
 	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -39,7 +40,7 @@ type Record struct {
 	// Call says how the call after the accept ended, without the hang-up's text. It is nil until the call has ended, and
 	// also if neither app uses calls. A call that only one device has reported appears only if the invitation was
 	// accepted.
-	Call *invitation.CallEnd
+	Call *protocol.CallEnd
 	// CallEnded is when that call ended.
 	CallEnded time.Time
 
@@ -48,10 +49,10 @@ type Record struct {
 	// Merged means that the caller gave this call up for a crossing call of the callee, which has its own record.
 	Merged bool
 
-	// These fields belong to Call. [invitation.Event] describes them.
+	// These fields belong to Call. [protocol.Event] describes them.
 	Estimated   bool
 	Unconfirmed time.Duration
-	Media       invitation.MediaResult
+	Media       protocol.MediaResult
 
 	// CallID is the id of a group call, and zero for a call of two. In a group call, Call has the own time and the last
 	// end of [Query.User], and is nil without a user.
@@ -209,9 +210,9 @@ func (q Query) sql(d Dialect, exceptCallers []string) (query string, args argume
 func scanRecord(rows *sql.Rows) (r historyRow, err error) {
 	var id, callID, callerQuality, calleeQuality string
 	var ended, sent, ring, callEnded, talk, unconfirmed int64
-	var call invitation.CallEnd
+	var call protocol.CallEnd
 	var oneSided, estimated bool
-	var media invitation.MediaResult
+	var media protocol.MediaResult
 	var callerMedia, calleeMedia sql.NullInt64
 	err = rows.Scan(&id, &r.Caller, &r.Callee, &ended, &r.CallerDevice, &r.CalleeDevice, &r.ChannelID, &r.Group,
 		&r.Outcome, &r.Local, &r.LocalCode, &r.Reason, &r.Unanswered, &sent, &ring,
@@ -240,12 +241,12 @@ func scanRecord(rows *sql.Rows) (r historyRow, err error) {
 // AddEvents adds the events ended, call_ended, member_joined and member_left to the history in one transaction, and
 // ignores other kinds. Events may repeat and come in any order, except that a member_joined, and a call_ended with
 // OneSided and Recovered, are ignored before their ended. A node with a HistoryRetention calls it.
-func (s *Store) AddEvents(ctx context.Context, events []*invitation.Event) error {
+func (s *Store) AddEvents(ctx context.Context, events []*protocol.Event) error {
 	if len(events) == 0 {
 		return nil
 	}
 	// Each statement locks its rows in the same order, so a deadlock, and the retry that it causes, is rare.
-	events = slices.SortedStableFunc(slices.Values(events), func(a, b *invitation.Event) int { return a.ID.Compare(b.ID) })
+	events = slices.SortedStableFunc(slices.Values(events), func(a, b *protocol.Event) int { return a.ID.Compare(b.ID) })
 	oldest := millisOf(events[0])
 	for _, e := range events {
 		oldest = min(oldest, millisOf(e))
@@ -290,7 +291,7 @@ func (s *Store) AddEvents(ctx context.Context, events []*invitation.Event) error
 	})
 }
 
-func millisOf(e *invitation.Event) int64 { return cmp.Or(e.Decided, e.At) / 1_000 }
+func millisOf(e *protocol.Event) int64 { return cmp.Or(e.Decided, e.At) / 1_000 }
 
 // The history keeps the event with the higher [events.Rank]. Its statements derive that order from the columns where
 // they can, because nodes of earlier versions write rows without a rank.
@@ -338,7 +339,7 @@ func unlessEmpty(columns ...string) string {
 	return strings.Join(all, ", ")
 }
 
-func outcomeRow(e *invitation.Event) []any {
+func outcomeRow(e *protocol.Event) []any {
 	var sent int64
 	if !e.Recovered {
 		sent = (e.At - e.Total.Microseconds()) / 1_000
@@ -386,7 +387,7 @@ var upsertCall = `INSERT INTO ringfleet_history AS h (invitation, caller, callee
 		callee_quality = coalesce(nullif(excluded.callee_quality, ''), h.callee_quality)
 	WHERE h.call_ended_at = 0 OR ` + callOrder("excluded") + ` > ` + callOrder("h")
 
-func callRow(e *invitation.Event) []any {
+func callRow(e *protocol.Event) []any {
 	return []any{
 		e.ID.String(), string(e.Caller), string(e.Callee), millisOf(e), millisOf(e), int(e.CallEnd.Reason),
 		int(e.CallEnd.By), e.OneSided, e.CallEnd.Talk.Milliseconds(),
@@ -419,7 +420,7 @@ var updateClaim = fmt.Sprintf(`UPDATE ringfleet_history AS h SET call_ended_at =
 		AND (h.call_ended_at = 0 OR %s > %s)`,
 	invitation.DefaultTimers.Linger.Milliseconds(), claimSlackMs, callRank("c"), callRank("h"))
 
-func claimRow(e *invitation.Event) []any {
+func claimRow(e *protocol.Event) []any {
 	row := []any{e.ID.String(), string(e.Caller), string(e.Callee)}
 	for _, n := range []int64{
 		millisOf(e), int64(e.CallEnd.Reason), int64(e.CallEnd.By), e.CallEnd.Talk.Milliseconds(),

@@ -8,14 +8,15 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/push"
 	"github.com/ringfleet/ringfleet/store"
 )
 
 // ended returns the event of an invitation whose channel id is name. An accepted one was answered on "phone".
-func ended(name string, caller, callee invitation.User, outcome invitation.Outcome, at int) *invitation.Event {
-	e := &invitation.Event{
+func ended(name string, caller, callee invitation.User, outcome invitation.Outcome, at int) *protocol.Event {
+	e := &protocol.Event{
 		Kind: invitation.EventEnded, ID: invitation.NewID(caller, "phone", name), At: after(at).UnixMicro(), Caller: caller,
 		CallerDevice: "phone", Callee: callee, ChannelID: name, Outcome: outcome, Total: 3 * time.Second,
 	}
@@ -25,14 +26,14 @@ func ended(name string, caller, callee invitation.User, outcome invitation.Outco
 	return e
 }
 
-func callEnded(of *invitation.Event, talk int, oneSided bool) *invitation.Event {
-	return &invitation.Event{
+func callEnded(of *protocol.Event, talk int, oneSided bool) *protocol.Event {
+	return &protocol.Event{
 		Kind: invitation.EventCallEnded, ID: of.ID, At: of.At + int64(talk)*1e6, Caller: of.Caller, Callee: of.Callee,
-		OneSided: oneSided, CallEnd: &invitation.CallEnd{Talk: time.Duration(talk) * time.Second},
+		OneSided: oneSided, CallEnd: &protocol.CallEnd{Talk: time.Duration(talk) * time.Second},
 	}
 }
 
-func add(t testing.TB, s *store.Store, events ...*invitation.Event) {
+func add(t testing.TB, s *store.Store, events ...*protocol.Event) {
 	t.Helper()
 	must(t, s.AddEvents(t.Context(), events))
 }
@@ -95,11 +96,11 @@ func testHistoryQueries(t *testing.T, d database) {
 
 func testHistoryCorrections(t *testing.T, d database) {
 	s := d.open(t)
-	recovered := func(e *invitation.Event) *invitation.Event {
+	recovered := func(e *protocol.Event) *protocol.Event {
 		e.Recovered, e.Total = true, 0
 		return e
 	}
-	event := func(outcome invitation.Outcome, at int) *invitation.Event {
+	event := func(outcome invitation.Outcome, at int) *protocol.Event {
 		e := ended("x", "alice", "bob", outcome, at)
 		if outcome == invitation.Canceled {
 			e.Reason = invitation.CallerCanceled
@@ -107,7 +108,7 @@ func testHistoryCorrections(t *testing.T, d database) {
 		return e
 	}
 	for i, step := range []struct {
-		event *invitation.Event
+		event *protocol.Event
 		want  invitation.Outcome
 		at    int
 	}{
@@ -131,12 +132,12 @@ func testHistoryCorrections(t *testing.T, d database) {
 
 func testTalkTime(t *testing.T, d database) {
 	s := d.open(t)
-	accepted := func(name string) *invitation.Event { return ended(name, "alice", "bob", invitation.Accepted, 0) }
+	accepted := func(name string) *protocol.Event { return ended(name, "alice", "bob", invitation.Accepted, 0) }
 	refused := ended("refused", "alice", "bob", invitation.Refused, 0)
 	lost := ended("lost", "alice", "bob", invitation.Lost, 0)
 	madeUp := callEnded(accepted("other users"), 9, true)
 	madeUp.Caller = "mallory"
-	for _, e := range []*invitation.Event{
+	for _, e := range []*protocol.Event{
 		accepted("in order"), callEnded(accepted("in order"), 1, false),
 		callEnded(accepted("reversed"), 2, false), accepted("reversed"),
 		accepted("one-sided"), callEnded(accepted("one-sided"), 3, true),
@@ -168,7 +169,7 @@ func testTalkTime(t *testing.T, d database) {
 
 func testErase(t *testing.T, d database) {
 	s, ctx := d.open(t), t.Context()
-	events := []*invitation.Event{
+	events := []*protocol.Event{
 		ended("in", "alice", "bob", invitation.Accepted, 1), ended("others", "alice", "carol", invitation.Accepted, 1),
 	}
 	for i := range 1_001 { // more than one batch

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/saved"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/store"
@@ -23,9 +24,9 @@ func mediaTimes(t *testing.T, s *store.Store, user invitation.User) string {
 func testMediaTimes(t *testing.T, d database) {
 	s := d.open(t)
 	outcome := ended("call", "ann", "ben", invitation.Accepted, 0)
-	end := invitation.Event{
+	end := protocol.Event{
 		Kind: invitation.EventCallEnded, ID: outcome.ID, At: outcome.At + time.Hour.Microseconds(), Caller: "ann",
-		Callee: "ben", CallEnd: &invitation.CallEnd{Reason: invitation.CallLost, Talk: time.Minute}, Estimated: true,
+		Callee: "ben", CallEnd: &protocol.CallEnd{Reason: invitation.CallLost, Talk: time.Minute}, Estimated: true,
 	}
 	claim, estimate, correction := end, end, end
 	claim.OneSided, claim.Recovered, claim.CalleeMediaTime = true, true, new(5*time.Second)
@@ -45,7 +46,7 @@ func testMediaTimes(t *testing.T, d database) {
 
 func testMediaTimesOfStays(t *testing.T, d database) {
 	s := d.open(t)
-	group := &invitation.GroupCall{ID: invitation.ID{0, 6, 6}, Caller: "gina", Callee: "hal"}
+	group := &protocol.GroupCall{ID: invitation.ID{0, 6, 6}, Caller: "gina", Callee: "hal"}
 	add(t, s, into(group, ended("added", "gina", "ivy", invitation.Accepted, 0)), memberLeft(group, "ivy", 1, 40, false))
 	same(t, "without reports", mediaTimes(t, s, "ivy"), "<nil> <nil>")
 	for stay := range 2 {
@@ -64,7 +65,7 @@ func testMediaTimesOfDrafts(t *testing.T, d database) {
 	must(t, a.Put(ctx, []saved.Draft{call}))
 	must(t, a.Heartbeat(ctx, hoursAgo(7)))
 	events, _, err := process(s, "leader").Settle(ctx, saved.Settlement{
-		Wait: time.Hour, Now: time.Now(), Age: day, Sinks: func(*invitation.Event) []string { return nil },
+		Wait: time.Hour, Now: time.Now(), Age: day, Sinks: func(*protocol.Event) []string { return nil },
 	})
 	if err != nil || len(events) != 1 {
 		t.Fatalf("got %+v, %v, want one event", events, err)

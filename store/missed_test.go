@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/store"
 )
@@ -47,7 +48,7 @@ func testMissedAmongAnswered(t *testing.T, d database) {
 
 func testMissedCandidates(t *testing.T, d database) {
 	s := d.open(t)
-	calls := []*invitation.Event{ended("friend", "carol", "bob", invitation.Canceled, -1)}
+	calls := []*protocol.Event{ended("friend", "carol", "bob", invitation.Canceled, -1)}
 	for i := range 1_200 {
 		calls = append(calls, ended(fmt.Sprint(i), invitation.User(fmt.Sprint("pest", i/600)), "bob", invitation.Canceled, i))
 	}
@@ -62,7 +63,7 @@ func testMissedCandidates(t *testing.T, d database) {
 
 func testMissedBehindDeleted(t *testing.T, d database) {
 	s := d.open(t)
-	var calls []*invitation.Event
+	var calls []*protocol.Event
 	var positions []store.Position
 	for i := range 150 {
 		calls = append(calls, ended(fmt.Sprint(i), "alice", "bob", invitation.Canceled, i-200))

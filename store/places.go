@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -227,7 +228,7 @@ const (
 // insert writes the row of an invitation. hold is how long the call keeps its place after the answer, without a draft.
 func (r placeRequest) insert(ctx context.Context, q *invitation.Question, place string, hold time.Duration) error {
 	hold = min(hold, invitation.MaxTimeLimit)
-	subject := callHash(&invitation.GroupCall{ID: q.ID, Caller: q.Caller, Callee: q.Callee})
+	subject := callHash(&protocol.GroupCall{ID: q.ID, Caller: q.Caller, Callee: q.Callee})
 	_, err := r.tx.ExecContext(ctx, `INSERT INTO ringfleet_places (`+placeColumns+`) VALUES ($1, $2, $3, $4, $5, $6, $7)
 		ON CONFLICT (`+placeKey+`) DO UPDATE SET checked_at = excluded.checked_at`,
 		r.key, q.ID.String(), place, subject, hold.Milliseconds(), r.now.UnixMilli(), r.now.Add(hold+placeKeep).UnixMilli())

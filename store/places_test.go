@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/saved"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -69,12 +70,12 @@ func testPlacesOfCalls(t *testing.T, d database) {
 
 func testPlacesAreFreed(t *testing.T, d database) {
 	s := d.open(t)
-	accepted := func(name string) *invitation.Event { return ended(name, "alice", "bob", invitation.Accepted, 0) }
-	inGroup := func(e *invitation.Event, first string) *invitation.Event {
-		e.GroupCall = &invitation.GroupCall{ID: ring(first).ID, Caller: "alice", Callee: "bob"}
+	accepted := func(name string) *protocol.Event { return ended(name, "alice", "bob", invitation.Accepted, 0) }
+	inGroup := func(e *protocol.Event, first string) *protocol.Event {
+		e.GroupCall = &protocol.GroupCall{ID: ring(first).ID, Caller: "alice", Callee: "bob"}
 		return e
 	}
-	putDraft := func(e *invitation.Event) {
+	putDraft := func(e *protocol.Event) {
 		d := saved.Draft{Key: saved.DraftKey{Subject: saved.SubjectOf(e)}, Event: e, Taken: time.Now()}
 		must(t, process(s, "a.1").Put(t.Context(), []saved.Draft{d}))
 	}

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -73,7 +74,7 @@ const maxSubjectLocks = 256
 // revisionLocks returns the locks for the teams and group calls of some events. Without them, two transactions with
 // events of one call would each miss the other's rows. They are sorted, and must be taken before any row is written, so
 // that they cause no deadlock.
-func revisionLocks(events []*invitation.Event) []lock {
+func revisionLocks(events []*protocol.Event) []lock {
 	var locks []lock
 	for _, e := range events {
 		switch {
@@ -95,7 +96,7 @@ func revisionLocks(events []*invitation.Event) []lock {
 
 // revise updates the records on which the events have an effect. It runs no statement for calls of two. The transaction
 // holds the revisionLocks.
-func (s *Store) revise(ctx context.Context, tx *sql.Tx, events []*invitation.Event, erased erasures) error {
+func (s *Store) revise(ctx context.Context, tx *sql.Tx, events []*protocol.Event, erased erasures) error {
 	teams, groups := teamsOf(events), groupsOf(events, erased)
 	var changed revisions
 	if err := teams.revise(ctx, tx, &changed); err != nil {
@@ -123,7 +124,7 @@ type teamPeriods map[team]period
 
 // teamsOf returns the teams of the events. The winner does not end before the other callees, so their periods contain
 // only the caller's latest records. The winner's period is long, because the winner may have been added late.
-func teamsOf(events []*invitation.Event) teamPeriods {
+func teamsOf(events []*protocol.Event) teamPeriods {
 	const longest = int64(2 * invitation.MaxTimer / time.Millisecond)
 	teams := teamPeriods{}
 	for _, e := range events {
@@ -178,7 +179,7 @@ type groupNews struct {
 	first   batch[string]            // the rows for updateFirst
 }
 
-func groupsOf(events []*invitation.Event, erased erasures) *groupNews {
+func groupsOf(events []*protocol.Event, erased erasures) *groupNews {
 	g := &groupNews{calls: map[string]invitation.ID{}, entered: map[callUser]int64{}, names: map[callUser]string{}}
 	for _, e := range events {
 		c, m := e.GroupCall, e.Member

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/saved"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/push"
@@ -53,7 +54,7 @@ var (
 		{
 			ID: invitation.ID{0, 1, 1}, Caller: "alice", CallerDevice: "desk", Callee: "bob", CalleeDevice: "phone",
 			ChannelID: "房间-7", Outcome: 1, Local: 3, Sent: sampleTime(95), Ring: 4 * time.Second, Ended: sampleTime(100),
-			Call: &invitation.CallEnd{Reason: 1, By: 2, Talk: 61_500 * time.Millisecond}, CallEnded: sampleTime(162),
+			Call: &protocol.CallEnd{Reason: 1, By: 2, Talk: 61_500 * time.Millisecond}, CallEnded: sampleTime(162),
 		},
 	}
 	// sampleNamed is in the samples from format 3 on.
@@ -65,7 +66,7 @@ var (
 	// sampleLimited and sampleOrder are in the samples from format 3 on.
 	sampleLimited = store.Record{
 		ID: invitation.ID{0, 5, 5}, Caller: "zoe", Callee: "fred", CalleeDevice: "phone", Outcome: 1, Ended: sampleTime(260),
-		Call: &invitation.CallEnd{Reason: 1, Talk: 20 * time.Second, TimeLimit: true}, CallEnded: sampleTime(290),
+		Call: &protocol.CallEnd{Reason: 1, Talk: 20 * time.Second, TimeLimit: true}, CallEnded: sampleTime(290),
 		Estimated: true, Unconfirmed: 10 * time.Second, Media: 3,
 	}
 	sampleOrder = store.Order{
@@ -79,7 +80,7 @@ var (
 	// sampleMeasured is in the samples from format 7 on.
 	sampleMeasured = store.Record{
 		ID: invitation.ID{0, 7, 7}, Caller: "kim", Callee: "lee", CalleeDevice: "phone", Outcome: 1, Ended: sampleTime(261),
-		Call: &invitation.CallEnd{Reason: 1, By: 1, Talk: 20 * time.Second}, CallEnded: sampleTime(281),
+		Call: &protocol.CallEnd{Reason: 1, By: 1, Talk: 20 * time.Second}, CallEnded: sampleTime(281),
 		CallerQuality: &invitation.Quality{Microphone: 3, Poor: 20 * time.Second},
 		CalleeQuality: &invitation.Quality{
 			Connect: time.Second, RoundTrip: 80 * time.Millisecond, PacketsReceived: 900, PacketsLost: 100, Relayed: true,
@@ -89,13 +90,13 @@ var (
 	// sampleWithoutMedia is in the samples from format 10 on.
 	sampleWithoutMedia = store.Record{
 		ID: invitation.ID{0, 10, 10}, Caller: "max", Callee: "ned", CalleeDevice: "phone", Outcome: 1, Ended: sampleTime(262),
-		Call: &invitation.CallEnd{Reason: 1, Talk: 25 * time.Second, NoMedia: true}, CallEnded: sampleTime(287),
+		Call: &protocol.CallEnd{Reason: 1, Talk: 25 * time.Second, NoMedia: true}, CallEnded: sampleTime(287),
 		Media: 2, CallerMediaTime: new(15 * time.Second), CalleeMediaTime: new(time.Duration(0)),
 	}
 	// sampleEarlyCall has arrived before the event of its invitation.
-	sampleEarlyCall = &invitation.Event{
+	sampleEarlyCall = &protocol.Event{
 		Kind: invitation.EventCallEnded, ID: invitation.ID{0, 3, 3}, At: sampleTime(330).UnixMicro(), Caller: "alice",
-		Callee: "dave", CallEnd: &invitation.CallEnd{Reason: 3, By: 1, Talk: 30 * time.Second}, OneSided: true,
+		Callee: "dave", CallEnd: &protocol.CallEnd{Reason: 3, By: 1, Talk: 30 * time.Second}, OneSided: true,
 	}
 )
 
@@ -114,12 +115,12 @@ func fillSample(t *testing.T, s *store.Store) {
 	must(t, s.PutCallLimits(ctx, []store.CallLimit{sampleLimit}))
 	must(t, s.PutLogouts(ctx, []store.Logout{sampleLogout}))
 	for _, r := range append([]store.Record{sampleNamed, sampleLimited, sampleMeasured, sampleWithoutMedia}, sampleRecords...) {
-		add(t, s, &invitation.Event{
+		add(t, s, &protocol.Event{
 			Kind: invitation.EventEnded, ID: r.ID, At: r.Ended.UnixMicro(), Caller: r.Caller, CallerDevice: r.CallerDevice,
 			Callee: r.Callee, CalleeDevice: r.CalleeDevice, ChannelID: r.ChannelID, Group: r.Group, Outcome: r.Outcome,
 			Local: r.Local, Code: r.LocalCode, Reason: r.Reason, Ring: r.Ring, Total: r.Ended.Sub(r.Sent),
 			Recovered: r.Sent.IsZero(), CallerProfile: r.CallerProfile, CalleeProfile: r.CalleeProfile, Video: r.Video,
-		}, &invitation.Event{
+		}, &protocol.Event{
 			Kind: invitation.EventCallEnded, ID: r.ID, At: r.CallEnded.UnixMicro(), Caller: r.Caller, Callee: r.Callee,
 			CallEnd: r.Call, Estimated: r.Estimated, Unconfirmed: r.Unconfirmed, Media: r.Media,
 			CallerQuality: r.CallerQuality, CalleeQuality: r.CalleeQuality,
@@ -127,21 +128,21 @@ func fillSample(t *testing.T, s *store.Store) {
 		})
 	}
 	add(t, s, sampleEarlyCall)
-	takesPlace(t, s, ring("sample"), 1, sampleTime(0))                                        // from format 11 on
-	group := &invitation.GroupCall{ID: invitation.ID{0, 6, 6}, Caller: "gina", Callee: "hal"} // from format 4 on
-	for _, e := range []*invitation.Event{
+	takesPlace(t, s, ring("sample"), 1, sampleTime(0))                                      // from format 11 on
+	group := &protocol.GroupCall{ID: invitation.ID{0, 6, 6}, Caller: "gina", Callee: "hal"} // from format 4 on
+	for _, e := range []*protocol.Event{
 		into(group, ended("added", "gina", "ivy", invitation.Accepted, 0)), memberLeft(group, "ivy", 1, 40, true),
 	} {
 		e.At = sampleTime(350).UnixMicro()
 		add(t, s, e)
 	}
 	corrected := memberLeft(group, "jon", 2, 50, false) // from format 5 on
-	corrected.Member.Together = &invitation.Together{Talk: 30 * time.Second, Estimated: true}
+	corrected.Member.Together = &protocol.Together{Talk: 30 * time.Second, Estimated: true}
 	corrected.Correction, corrected.Unconfirmed = true, 5*time.Second
-	corrected.Media = invitation.MediaResultNever
+	corrected.Media = protocol.MediaResultNever
 	corrected.Member.Quality = sampleMeasured.CalleeQuality                           // from format 7 on
 	corrected.Member.MediaTime, corrected.CallEnd.NoMedia = new(20*time.Second), true // from format 10 on
-	for _, e := range []*invitation.Event{into(group, ended("late", "gina", "jon", invitation.Accepted, 0)), corrected} {
+	for _, e := range []*protocol.Event{into(group, ended("late", "gina", "jon", invitation.Accepted, 0)), corrected} {
 		e.At = sampleTime(351).UnixMicro()
 		add(t, s, e)
 	}
@@ -177,7 +178,7 @@ func checkSample(t *testing.T, s *store.Store) {
 	must(t, err)
 	same(t, "do-not-disturb", busy, []store.DoNotDisturb{sampleOn})
 
-	add(t, s, &invitation.Event{
+	add(t, s, &protocol.Event{
 		Kind: invitation.EventEnded, ID: sampleEarlyCall.ID, At: sampleTime(300).UnixMicro(), Caller: "alice", Callee: "dave",
 		Outcome: invitation.Accepted,
 	})

@@ -124,7 +124,7 @@ var migrations = []migration{{
 		`ALTER TABLE ringfleet_history ADD COLUMN call_corrected BOOLEAN NOT NULL DEFAULT FALSE`,
 		`ALTER TABLE ringfleet_history ADD COLUMN call_time_limit BOOLEAN NOT NULL DEFAULT FALSE`,
 		`ALTER TABLE ringfleet_history ADD COLUMN unconfirmed_ms BIGINT NOT NULL DEFAULT 0`,
-		// The values are those of invitation.MediaResult.
+		// The values are those of protocol.MediaResult.
 		`ALTER TABLE ringfleet_history ADD COLUMN call_media INTEGER NOT NULL DEFAULT 0`,
 
 		// A row is an [Order].
@@ -261,7 +261,7 @@ var migrations = []migration{{
 }, {
 	minReader: 1,
 	statements: []string{
-		// These columns have invitation.Event.Team and MemberHashes; see revise.go and members.go.
+		// These columns have protocol.Event.Team and MemberHashes; see revise.go and members.go.
 		`ALTER TABLE ringfleet_history ADD COLUMN team BOOLEAN NOT NULL DEFAULT FALSE`,
 		`ALTER TABLE ringfleet_history ADD COLUMN members TEXT NOT NULL DEFAULT ''`,
 		`ALTER TABLE ringfleet_stays ADD COLUMN {unless present} met TEXT NOT NULL DEFAULT ''`,

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/store"
@@ -181,7 +182,7 @@ func testRoundTrips(t *testing.T, d database) {
 	relay := testdb.StartRelay(t, d.server.Address())
 	s := testdb.Open(t, testdb.URLAt(relay.Address()))
 	must(t, s.Check(t.Context()))
-	var events []*invitation.Event
+	var events []*protocol.Event
 	var changes []store.DoNotDisturb
 	for i := range 100 {
 		e := ended(fmt.Sprint(i), "alice", "bob", invitation.Accepted, i)

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/saved"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -32,7 +33,7 @@ const (
 
 // Settle moves a batch of abandoned drafts to the backlogs, in one transaction. It leaves out the drafts whose ends the
 // history has. It returns the events for which the history had no end at all, and whether further drafts may be left.
-func (d Drafts) Settle(ctx context.Context, how saved.Settlement) (first []*invitation.Event, more bool, err error) {
+func (d Drafts) Settle(ctx context.Context, how saved.Settlement) (first []*protocol.Event, more bool, err error) {
 	now, err := d.store.clock(ctx, opDrafts)
 	if err != nil {
 		return nil, false, err
@@ -42,7 +43,7 @@ func (d Drafts) Settle(ctx context.Context, how saved.Settlement) (first []*invi
 		return nil, false, err
 	}
 	err = d.store.write(ctx, opDrafts, "", func(tx *sql.Tx) error {
-		var events []*invitation.Event
+		var events []*protocol.Event
 		if events, more, err = d.take(ctx, tx, before); err != nil {
 			return err
 		}
@@ -81,8 +82,8 @@ func (d Drafts) closeDeadRuns(ctx context.Context, before int64) error {
 }
 
 // take deletes abandoned drafts, and returns the best event of each subject, unless one of its users was erased.
-func (d Drafts) take(ctx context.Context, tx *sql.Tx, before int64) (events []*invitation.Event, more bool, err error) {
-	best := map[string]*invitation.Event{}
+func (d Drafts) take(ctx context.Context, tx *sql.Tx, before int64) (events []*protocol.Event, more bool, err error) {
+	best := map[string]*protocol.Event{}
 	statement := fmt.Sprintf(takeAbandoned, d.store.config.Dialect.in(abandonedSubjects))
 	taken, err := collect(ctx, tx, func(rows *sql.Rows) (subject string, err error) {
 		var draft saved.Draft
@@ -102,14 +103,14 @@ func (d Drafts) take(ctx context.Context, tx *sql.Tx, before int64) (events []*i
 }
 
 // better chooses between the drafts of two homes. a may be nil.
-func better(a, b *invitation.Event) *invitation.Event {
+func better(a, b *protocol.Event) *protocol.Event {
 	if a == nil {
 		return b
 	}
-	for _, good := range []func(*invitation.Event) bool{
-		func(e *invitation.Event) bool { return !e.OneSided },
-		func(e *invitation.Event) bool { return e.GroupCall != nil }, // a call of two can become a group
-		func(e *invitation.Event) bool { return e.CallEnd.Reason != invitation.CallLost },
+	for _, good := range []func(*protocol.Event) bool{
+		func(e *protocol.Event) bool { return !e.OneSided },
+		func(e *protocol.Event) bool { return e.GroupCall != nil }, // a call of two can become a group
+		func(e *protocol.Event) bool { return e.CallEnd.Reason != invitation.CallLost },
 	} {
 		if good(a) && !good(b) {
 			return a
@@ -125,7 +126,7 @@ func better(a, b *invitation.Event) *invitation.Event {
 }
 
 // send adds events to the backlogs of their sinks.
-func (d Drafts) send(ctx context.Context, tx *sql.Tx, events []*invitation.Event, how saved.Settlement) error {
+func (d Drafts) send(ctx context.Context, tx *sql.Tx, events []*protocol.Event, how saved.Settlement) error {
 	bySink := map[string][]saved.Event{}
 	for _, e := range events {
 		e.At = how.Now.UnixMicro()
@@ -149,8 +150,8 @@ type endKey struct {
 	stay int64
 }
 
-func endKeyOf(e *invitation.Event) (key endKey) {
-	key.call = callHash(&invitation.GroupCall{ID: e.ID, Caller: e.Caller, Callee: e.Callee})
+func endKeyOf(e *protocol.Event) (key endKey) {
+	key.call = callHash(&protocol.GroupCall{ID: e.ID, Caller: e.Caller, Callee: e.Callee})
 	if m := e.Member; m != nil {
 		key.user, key.stay = hashOf(m.User), int64(m.Stay)
 	}
@@ -163,17 +164,17 @@ type ends map[endKey]recordedEnd
 type recordedEnd struct {
 	certain, twoSided bool
 	talk              time.Duration
-	reported          time.Duration      // the talk time and the unconfirmed time
-	end               invitation.CallEnd // without Talk
+	reported          time.Duration    // the talk time and the unconfirmed time
+	end               protocol.CallEnd // without Talk
 }
 
-func (all ends) has(e *invitation.Event) bool {
+func (all ends) has(e *protocol.Event) bool {
 	_, ok := all[endKeyOf(e)]
 	return ok
 }
 
 // suffices reports whether the history has an end that a draft cannot improve.
-func (all ends) suffices(draft *invitation.Event) bool {
+func (all ends) suffices(draft *protocol.Event) bool {
 	end, ok := all[endKeyOf(draft)]
 	if !ok {
 		return false
@@ -187,7 +188,7 @@ func (all ends) suffices(draft *invitation.Event) bool {
 
 // complete copies to a draft what a weaker end in the history knows. A device may have returned after the draft was
 // saved, and reported how the call went on and ended. The draft replaces that record, and must not hide the report.
-func (all ends) complete(draft *invitation.Event) {
+func (all ends) complete(draft *protocol.Event) {
 	recorded, ok := all[endKeyOf(draft)]
 	if !ok {
 		return
@@ -201,7 +202,7 @@ func (all ends) complete(draft *invitation.Event) {
 }
 
 // recordedEnds reads the ends of the calls that some events belong to.
-func recordedEnds(ctx context.Context, tx *sql.Tx, events []*invitation.Event) (ends, error) {
+func recordedEnds(ctx context.Context, tx *sql.Tx, events []*protocol.Event) (ends, error) {
 	all := ends{}
 	if len(events) == 0 {
 		return all, nil
@@ -220,8 +221,8 @@ func recordedEnds(ctx context.Context, tx *sql.Tx, events []*invitation.Event) (
 			FROM ringfleet_stays WHERE call_id IN (%[1]s)`, args.addTexts(ids))
 	_, err := collect(ctx, tx, func(rows *sql.Rows) (key endKey, err error) {
 		var id string
-		var call invitation.GroupCall
-		var end invitation.CallEnd
+		var call protocol.GroupCall
+		var end protocol.CallEnd
 		var oneSided bool
 		var talk, unconfirmed int64
 		err = rows.Scan(&id, &call.Caller, &call.Callee, &key.call, &key.user, &key.stay,

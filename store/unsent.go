@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/saved"
 	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -17,7 +18,7 @@ import (
 
 // encodeEvent returns an empty value for an event that cannot be encoded, so that the other rows of its batch are
 // saved. The row then has the fate of any event that this version cannot read.
-func encodeEvent(e *invitation.Event) []byte {
+func encodeEvent(e *protocol.Event) []byte {
 	data, err := peerwire.EncodeEvent(&events.Undelivered{Event: *e})
 	if err != nil {
 		return []byte{}
@@ -26,7 +27,7 @@ func encodeEvent(e *invitation.Event) []byte {
 }
 
 // decodeEvent returns nil for an event that this version cannot read.
-func decodeEvent(data []byte) *invitation.Event {
+func decodeEvent(data []byte) *protocol.Event {
 	e, err := peerwire.DecodeEvent(data)
 	if err != nil {
 		return nil
@@ -36,7 +37,7 @@ func decodeEvent(data []byte) *invitation.Event {
 
 func shortHashOf(user invitation.User) string { return hashOf(user)[:20] }
 
-func usersColumn(e *invitation.Event) string {
+func usersColumn(e *protocol.Event) string {
 	var hashes []string
 	for _, user := range saved.UsersOf(e) {
 		hashes = append(hashes, shortHashOf(user))
@@ -45,13 +46,13 @@ func usersColumn(e *invitation.Event) string {
 }
 
 // coversEvent reports whether one of an event's users was erased after the event.
-func (e erasures) coversEvent(event *invitation.Event) bool {
+func (e erasures) coversEvent(event *protocol.Event) bool {
 	covered := func(user invitation.User) bool { return e.covers(user, millisOf(event)) }
 	return slices.ContainsFunc(saved.UsersOf(event), covered)
 }
 
 // namedIn reports whether one of an event's users was erased at any time.
-func (e erasures) namedIn(event *invitation.Event) bool {
+func (e erasures) namedIn(event *protocol.Event) bool {
 	erased := func(user invitation.User) bool { return e.covers(user, 0) }
 	return len(e) > 0 && slices.ContainsFunc(saved.UsersOf(event), erased)
 }

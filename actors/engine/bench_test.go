@@ -11,6 +11,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/internal/sys/osproc"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -246,9 +247,9 @@ func fireMillion(b *testing.B, spread time.Duration) {
 	var armed, fired sync.WaitGroup
 	var worst atomic.Int64
 	activate := func(_ uint64, _ any) Behavior {
-		var due invitation.Time
+		var due mono.Time
 		return &funcs{receive: func(c *Context, msg any) {
-			if at, ok := msg.(invitation.Time); ok {
+			if at, ok := msg.(mono.Time); ok {
 				due = at
 				c.Arm(at)
 				armed.Done()

@@ -3,13 +3,13 @@ package engine
 import (
 	"time"
 
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 )
 
 // Clock returns the node's monotonic time. Implementations must be safe for concurrent use, must never go backwards and
 // must never return 0, which means "never".
 type Clock interface {
-	Now() invitation.Time
+	Now() mono.Time
 }
 
 // startTime is the time of a new clock. It is large, so that events that happened on other nodes before this node
@@ -24,4 +24,4 @@ func NewClock() Clock { return monotonic{start: time.Now().Add(-startTime)} }
 type monotonic struct{ start time.Time }
 
 // Now implements Clock.
-func (c monotonic) Now() invitation.Time { return invitation.Time(time.Since(c.start)) }
+func (c monotonic) Now() mono.Time { return mono.Time(time.Since(c.start)) }

@@ -3,8 +3,8 @@ package engine
 import (
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/internal/sys/timingwheel"
-	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // Behavior is the code of an actor. Its methods are called by one goroutine at a time, in the order of the messages,
@@ -39,11 +39,11 @@ type Context struct {
 }
 
 // Now returns the node's time. It reads the clock.
-func (c *Context) Now() invitation.Time { return c.sys.clock.Now() }
+func (c *Context) Now() mono.Time { return c.sys.clock.Now() }
 
 // Arm sets the actor's only deadline, replacing an earlier deadline. A [Tick] follows at the first tick of the wheel at
 // or after the deadline ([Options.Tick]). A deadline of 0 cancels the timer. Arm is O(1) and does not allocate.
-func (c *Context) Arm(deadline invitation.Time) {
+func (c *Context) Arm(deadline mono.Time) {
 	if deadline == 0 {
 		c.sys.wheel.Disarm(&c.timer)
 		return

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 )
 
 // A panic inside a shard fails that message alone: the lock is free, and the panic is counted. The test causes the
@@ -53,7 +53,7 @@ type jumpingClock struct {
 	ahead atomic.Int64
 }
 
-func (c *jumpingClock) Now() invitation.Time { return c.Clock.Now() + invitation.Time(c.ahead.Load()) }
+func (c *jumpingClock) Now() mono.Time { return c.Clock.Now() + mono.Time(c.ahead.Load()) }
 
 // The callbacks of a system run on its own goroutines. Their panics do not end the process, and deadlines still expire.
 func TestPanicInCallbacksOfTheSystem(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/internal/sys/timingwheel"
-	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // Options configure a [System]. The zero value is a working default.
@@ -110,11 +110,11 @@ func New(options Options) *System {
 }
 
 // Now returns the system's time.
-func (s *System) Now() invitation.Time { return s.clock.Now() }
+func (s *System) Now() mono.Time { return s.clock.Now() }
 
 // PausedAt returns the time at which the process was last suspended for 3 s or longer, or 0 if it never was. It knows
 // of the pause even if Options.Stall has not been called yet.
-func (s *System) PausedAt(now invitation.Time) invitation.Time { return s.wheel.PausedAt(now) }
+func (s *System) PausedAt(now mono.Time) mono.Time { return s.wheel.PausedAt(now) }
 
 // DeliverAndRun calls deliver, which may send messages to actors, and then runs actors on this goroutine for a while,
 // because that is cheaper than waking a worker. An actor must not call it.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 )
 
 // The contract's timers fire on time, as an actor sees them.
@@ -26,7 +26,7 @@ func TestArm(t *testing.T) {
 		var fired []time.Duration
 		dir := NewDirectory(sys, DirectoryOptions[string]{Activate: always(func(c *Context, _ string, msg any) {
 			switch msg := msg.(type) {
-			case invitation.Time:
+			case mono.Time:
 				c.Arm(msg)
 			case Tick:
 				mu.Lock()
@@ -40,7 +40,7 @@ func TestArm(t *testing.T) {
 		tell(t, dir, "moved", start.Add(time.Second))
 		tell(t, dir, "moved", start.Add(90*time.Second))
 		tell(t, dir, "canceled", start.Add(time.Second))
-		tell(t, dir, "canceled", invitation.Time(0))
+		tell(t, dir, "canceled", mono.Time(0))
 		time.Sleep(10 * time.Minute)
 		synctest.Wait()
 		want := []time.Duration{30 * time.Second, 60 * time.Second, 60*time.Second + 25*time.Millisecond, 90 * time.Second}
@@ -379,7 +379,7 @@ func TestNewDirectoryWithoutActivatePanics(t *testing.T) {
 
 func TestClock(t *testing.T) {
 	clock := NewClock()
-	last := invitation.Time(0)
+	last := mono.Time(0)
 	for range 1_000 {
 		now := clock.Now()
 		if now < last || now == 0 {

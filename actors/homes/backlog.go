@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/actors/engine"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -49,7 +50,7 @@ type inputKey struct {
 
 	// Of an input from the device.
 	conn, requestID uint64
-	request         invitation.Request
+	request         protocol.Request
 	sendKey         string
 	logout          bool
 
@@ -68,14 +69,14 @@ func (h *Host) keyOf(msg any) (inputKey, bool) {
 		if c := m.up.Call; c != nil {
 			key.id, key.requestID, key.request, key.sendKey = c.ID, c.RequestID, c.Request, c.Key
 		}
-		if key.request == invitation.Query {
+		if key.request == protocol.Query {
 			key.lane = queryLane
 		}
 		return key, key.logout || m.up.Call != nil
 	case *facts.Message:
 		if s := m.Sync; s != nil && m.From.Node != h.options.Self { // machines rely on getting all messages of their node
 			key := inputKey{lane: usualLane, id: s.ID, from: m.From, ring: s.Ring, settled: s.Settled, wantReply: s.WantReply}
-			accepts := func(r facts.Recipient) bool { return r.Reply == invitation.Accept }
+			accepts := func(r facts.Recipient) bool { return r.Reply == protocol.Accept }
 			if !s.Settled && slices.ContainsFunc(s.Facts.Recipients, accepts) {
 				key.lane = urgentLane
 			}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -21,8 +22,8 @@ func TestHomeThatIsBehind(t *testing.T) {
 		defer closeAll(t, alice, bob)
 		local, remote := alice.call(t, bob)
 		sleep(5 * time.Second)
-		var answers []invitation.Request
-		n.fails = func(down *invitation.Down) bool {
+		var answers []protocol.Request
+		n.fails = func(down *protocol.Down) bool {
 			if down.Answer != nil {
 				answers = append(answers, down.Answer.Request)
 			}
@@ -36,9 +37,9 @@ func TestHomeThatIsBehind(t *testing.T) {
 			n.host.ReceiveCall(&call.Envelope{To: facts.Address{Node: n.self, Device: device}, Text: &call.Text{}})
 		}
 		const conn, distinct = 2, 500
-		query := func(i int) invitation.Up {
+		query := func(i int) protocol.Up {
 			id := uint64(1 + i%distinct)
-			return invitation.Up{Call: &invitation.Call{Request: invitation.Query, ID: remote.ID(), RequestID: id}}
+			return protocol.Up{Call: &protocol.Call{Request: protocol.Query, ID: remote.ID(), RequestID: id}}
 		}
 		queries := 0
 		for n.host.FromDevice(device, conn, query(queries)) == nil {
@@ -49,8 +50,8 @@ func TestHomeThatIsBehind(t *testing.T) {
 		}
 		rejected := n.host.Stats().Homes.Busy
 		// A home answers a request about an unknown invitation itself, so the order of the answers is certain.
-		unknown := &invitation.Call{Request: invitation.Accept, ID: invitation.NewID("carol", "c", "key"), RequestID: 1_000}
-		_ = n.host.FromDevice(device, conn, invitation.Up{Call: unknown})
+		unknown := &protocol.Call{Request: protocol.Accept, ID: invitation.NewID("carol", "c", "key"), RequestID: 1_000}
+		_ = n.host.FromDevice(device, conn, protocol.Up{Call: unknown})
 		synctest.Wait()
 		if n.host.Stats().Homes.Busy != rejected {
 			t.Error("the accept was rejected")
@@ -58,7 +59,7 @@ func TestHomeThatIsBehind(t *testing.T) {
 
 		<-blocked.reply
 		synctest.Wait()
-		if i := slices.Index(answers, invitation.Accept); i != 0 || len(answers) != distinct+1 {
+		if i := slices.Index(answers, protocol.Accept); i != 0 || len(answers) != distinct+1 {
 			t.Errorf("the accept is at position %d of %d answers, want 0 of %d", i, len(answers), distinct+1)
 		}
 		if err := remote.Accept(t.Context(), ""); err != nil {

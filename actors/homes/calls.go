@@ -9,6 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -31,7 +32,7 @@ type CallOptions struct {
 	Silence func(conn uint64) time.Duration
 	// Ping pings a connection, and returns when its last frame came, on any monotonic clock. It returns 0 if the
 	// connection has ended. nil: every connection answers.
-	Ping func(conn uint64) invitation.Time
+	Ping func(conn uint64) mono.Time
 	// Orders returns what the back end has recently ordered for the calls of a user in this node's part of the directory.
 	Orders func(invitation.User) []call.Order
 	// Limits is like Orders, for time limits.
@@ -212,7 +213,7 @@ func (h *Host) sendCall(e *call.Envelope) {
 
 // step passes an input to the home. It then passes the input to the device's calls, if the device has calls or if msg
 // is about a call. hasTurn lets the calls do their upkeep.
-func (a *sessionActor) step(now invitation.Time, input func(*home.Step), msg any, hasTurn bool) {
+func (a *sessionActor) step(now mono.Time, input func(*home.Step), msg any, hasTurn bool) {
 	defer a.trackActivity(a.activity(), a.host.view.Load())
 	options := a.host.options.Calls
 	if a.calls == nil && (options == nil || !aboutCalls(msg) && !addsMember(msg)) {
@@ -320,11 +321,11 @@ func (h *Host) carryOutCall(d facts.Device, e call.Effect) {
 }
 
 // deadline returns when the home or its calls need an update; 0: never.
-func (a *sessionActor) deadline() invitation.Time {
+func (a *sessionActor) deadline() mono.Time {
 	if a.calls == nil {
 		return a.machine.Deadline()
 	}
-	return invitation.Earliest(a.machine.Deadline(), a.calls.Deadline())
+	return mono.Earliest(a.machine.Deadline(), a.calls.Deadline())
 }
 
 // dropCalls forgets the calls of a home that is removed. The device reports them to its next home.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -20,12 +21,12 @@ type mute struct {
 	t       *testing.T
 	mu      sync.Mutex
 	stamp   uint64
-	answers []invitation.Answer
-	notices []invitation.Notice
+	answers []protocol.Answer
+	notices []protocol.Notice
 }
 
 // Receive implements client.Receiver.
-func (m *mute) Receive(down invitation.Down) {
+func (m *mute) Receive(down protocol.Down) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	switch {
@@ -54,12 +55,12 @@ func (n *node) mute(login invitation.Login) *mute {
 }
 
 // call sends a request from the device, and returns the answer, or nil if there was none.
-func (m *mute) call(c invitation.Call) *invitation.Answer {
+func (m *mute) call(c protocol.Call) *protocol.Answer {
 	m.t.Helper()
 	m.mu.Lock()
 	before := len(m.answers)
 	m.mu.Unlock()
-	if err := m.Say(invitation.Up{Call: &c}); err != nil {
+	if err := m.Say(protocol.Up{Call: &c}); err != nil {
 		m.t.Error(err)
 	}
 	sleep(time.Second)
@@ -137,10 +138,10 @@ func TestOnlineLate(t *testing.T) {
 func TestUnknownInvitation(t *testing.T) {
 	in(t, 2, session.Config{}, func(t *testing.T, w *world) {
 		alice := w.nodes[0].mute(invitation.Login{User: "alice", Device: "a"})
-		for _, request := range []invitation.Request{
-			invitation.Cancel, invitation.Accept, invitation.Refuse, invitation.Query,
+		for _, request := range []protocol.Request{
+			protocol.Cancel, protocol.Accept, protocol.Refuse, protocol.Query,
 		} {
-			a := alice.call(invitation.Call{Request: request, RequestID: uint64(request), ID: invitation.ID{15: 1}})
+			a := alice.call(protocol.Call{Request: request, RequestID: uint64(request), ID: invitation.ID{15: 1}})
 			if a == nil || a.Request != request || a.Error != invitation.NotFound {
 				t.Errorf("%v was answered %+v, want NOT_FOUND", request, a)
 			}
@@ -158,7 +159,7 @@ func TestRepeatedSend(t *testing.T) {
 				login := invitation.Login{User: "alice", Device: "a"}
 				alice, bob := w.nodes[0].mute(login), w.nodes[1].phone("bob", "b")
 				defer closeAll(t, bob)
-				send := invitation.Call{Request: invitation.Send, RequestID: 1, Key: "k", Callee: "bob"}
+				send := protocol.Call{Request: protocol.Send, RequestID: 1, Key: "k", Callee: "bob"}
 				if a := alice.call(send); a == nil || a.Error != invitation.OK {
 					t.Fatalf("the send was answered %+v", a)
 				}
@@ -170,7 +171,7 @@ func TestRepeatedSend(t *testing.T) {
 					Kind: invitation.WordDone, ID: invitation.NewID("alice", "a", "k"), Side: invitation.Caller,
 					Local: invitation.LocalRefusedByRemote,
 				}
-				if err := alice.Say(invitation.Up{Word: &word}); err != nil {
+				if err := alice.Say(protocol.Up{Word: &word}); err != nil {
 					t.Error(err)
 				}
 				sleep(5 * time.Second)
@@ -178,7 +179,7 @@ func TestRepeatedSend(t *testing.T) {
 					_ = alice.Close()
 					login.Resume, login.Stamp = true, alice.stamp
 					alice = w.nodes[next].mute(login)
-					send.Resumed = new(invitation.Resumed)
+					send.Resumed = new(protocol.Resumed)
 				}
 				if a := alice.call(send); a == nil {
 					t.Error("the repeated send was not answered")
@@ -209,7 +210,7 @@ func TestRejectedSend(t *testing.T) {
 			want  invitation.CallError
 			rings int
 		}{{"k1", invitation.OK, 1}, {"k2", invitation.LimitExceeded, 1}, {"k2", invitation.OK, 2}} {
-			a := alice.call(invitation.Call{Request: invitation.Send, RequestID: uint64(i + 1), Key: c.key, Callee: "bob"})
+			a := alice.call(protocol.Call{Request: protocol.Send, RequestID: uint64(i + 1), Key: c.key, Callee: "bob"})
 			if a == nil || a.Error != c.want || len(bob.rings) != c.rings {
 				t.Errorf("send %d was answered %+v, and bob's phone has rung %d times", i+1, a, len(bob.rings))
 			}
@@ -251,7 +252,7 @@ func TestLooks(t *testing.T) {
 				d.Incoming[0].Terms.ID != l.ID() {
 				t.Errorf("the callee's device: %+v, %v", d, err)
 			}
-			if i, err := host.Invitation(t.Context(), l.ID()); err != nil || i == nil || i.View.Stage != invitation.Ringing ||
+			if i, err := host.Invitation(t.Context(), l.ID()); err != nil || i == nil || i.View.Stage != protocol.Ringing ||
 				i.Sent == 0 {
 				t.Errorf("the invitation: %+v, %v", i, err)
 			}
@@ -301,7 +302,7 @@ func TestPanics(t *testing.T) {
 					return false
 				}
 				if where == "home" {
-					w.nodes[1].fails = func(down *invitation.Down) bool {
+					w.nodes[1].fails = func(down *protocol.Down) bool {
 						return once(down.Notice != nil && down.Notice.Peer == "alice")
 					}
 				} else {
@@ -333,7 +334,7 @@ func TestPanicAndLimits(t *testing.T) {
 		for range 3 {
 			l, r := alice.call(t, bob)
 			panics := 1
-			w.nodes[0].fails = func(down *invitation.Down) bool {
+			w.nodes[0].fails = func(down *protocol.Down) bool {
 				if down.Answer == nil || down.Answer.Error != invitation.NotFound { // only the home answers that
 					return false
 				}
@@ -388,8 +389,8 @@ func TestCallAcrossACut(t *testing.T) {
 // would wait a second for the next Retell.
 func TestWelcomeComesFirst(t *testing.T) {
 	in(t, 1, session.Config{}, func(t *testing.T, w *world) {
-		n, sent := w.nodes[0], make(chan *invitation.Down, 10)
-		n.fails = func(down *invitation.Down) bool {
+		n, sent := w.nodes[0], make(chan *protocol.Down, 10)
+		n.fails = func(down *protocol.Down) bool {
 			if down.Welcome != nil {
 				time.Sleep(200 * time.Millisecond) // other workers go on meanwhile
 			}

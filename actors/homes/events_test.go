@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -25,9 +26,9 @@ func TestNobodyIsUnreachableWhileItIsAsked(t *testing.T) {
 		defer closeAll(t, w.nodes[1].phone("bob", "b"))
 		alice := w.nodes[0].mute(invitation.Login{User: "alice", Device: "a", Resume: true})
 		w.loses(func(*facts.Message) bool { return true })
-		alice.call(invitation.Call{
-			Request: invitation.Send, RequestID: 1, Key: "k", Callee: "bob",
-			Resumed: &invitation.Resumed{Local: invitation.LocalReceivedByRemote, Remaining: 20 * time.Second},
+		alice.call(protocol.Call{
+			Request: protocol.Send, RequestID: 1, Key: "k", Callee: "bob",
+			Resumed: &protocol.Resumed{Local: invitation.LocalReceivedByRemote, Remaining: 20 * time.Second},
 		})
 		sleep(time.Second)
 		_ = alice.Close()

@@ -5,14 +5,14 @@ import (
 
 	"github.com/ringfleet/ringfleet/cluster/directory"
 	"github.com/ringfleet/ringfleet/internal/core/home"
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 )
 
 // maxFormerOwners bounds [home.View.FormerOwners], because each disconnect reads all of it.
 const maxFormerOwners = 64
 
 // formerOwners returns [home.View.FormerOwners] for the view that follows another view.
-func formerOwners(before, after *home.View, now invitation.Time) []home.FormerOwners {
+func formerOwners(before, after *home.View, now mono.Time) []home.FormerOwners {
 	expired := func(e home.FormerOwners) bool { return e.Until <= now }
 	list := slices.DeleteFunc(slices.Clone(before.FormerOwners), expired)
 	if before.Placement != 0 && before.Placement != after.Placement {

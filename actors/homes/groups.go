@@ -7,6 +7,8 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -18,7 +20,7 @@ type listings struct {
 	table call.Listings
 }
 
-func (l *listings) receive(now invitation.Time, e *call.Envelope) bool {
+func (l *listings) receive(now mono.Time, e *call.Envelope) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.table.Receive(now, e)
@@ -33,9 +35,9 @@ func (h *Host) JoinableCalls(user invitation.User) []invitation.OngoingCall {
 
 // PrepareAdd is [call.Home.PrepareAdd] for a device on this node.
 func (h *Host) PrepareAdd(
-	ctx context.Context, d facts.Device, send *invitation.Call,
-) (*invitation.Addition, invitation.Cause, error) {
-	var a *invitation.Addition
+	ctx context.Context, d facts.Device, send *protocol.Call,
+) (*protocol.Addition, invitation.Cause, error) {
+	var a *protocol.Addition
 	why := invitation.NoSuchCall
 	_, err := h.changeCall(ctx, d, func(c *call.Home, s *call.Step) bool {
 		a, why = c.PrepareAdd(s, send)
@@ -49,7 +51,7 @@ func (h *Host) PrepareAdd(
 
 // ExpectGuest is [call.Home.Expect] for a device on this node.
 func (h *Host) ExpectGuest(
-	ctx context.Context, d facts.Device, id invitation.ID, user invitation.User, a *invitation.Addition,
+	ctx context.Context, d facts.Device, id invitation.ID, user invitation.User, a *protocol.Addition,
 	wait time.Duration,
 ) (bool, error) {
 	return h.changeCall(ctx, d, func(c *call.Home, s *call.Step) bool { return c.Expect(s, id, user, a, wait) })
@@ -57,14 +59,14 @@ func (h *Host) ExpectGuest(
 
 // HoldRing is [call.Home.HoldRing] for a device on this node.
 func (h *Host) HoldRing(
-	ctx context.Context, d facts.Device, id invitation.ID, user invitation.User, a *invitation.Addition,
+	ctx context.Context, d facts.Device, id invitation.ID, user invitation.User, a *protocol.Addition,
 	wait time.Duration, r call.Ring,
 ) (bool, error) {
 	return h.changeCall(ctx, d, func(c *call.Home, s *call.Step) bool { return c.HoldRing(s, id, user, a, wait, r) })
 }
 
 // WithdrawAdd is [call.Home.Withdraw] for a device on this node.
-func (h *Host) WithdrawAdd(ctx context.Context, d facts.Device, add *invitation.Add) error {
+func (h *Host) WithdrawAdd(ctx context.Context, d facts.Device, add *protocol.Add) error {
 	_, err := h.changeCall(ctx, d, func(c *call.Home, _ *call.Step) bool {
 		c.Withdraw(add)
 		return true

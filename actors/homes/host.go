@@ -13,7 +13,9 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/home"
 	"github.com/ringfleet/ringfleet/internal/core/lease"
 	"github.com/ringfleet/ringfleet/internal/core/pace"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/session"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -23,7 +25,7 @@ type Network interface {
 	// Send sends a message to the node m.To.Node, which is not this one. With Options.Pool it must not keep m.
 	Send(m *facts.Message)
 	// Device sends a message to a connection of this node.
-	Device(conn uint64, down *invitation.Down)
+	Device(conn uint64, down *protocol.Down)
 }
 
 // Options configure a [Host].
@@ -53,14 +55,14 @@ type Options struct {
 	SendAway func(conn uint64)
 	// Expired is called with the outcome of an invitation if the callee's home may be the only one that knows it. It is
 	// called at most once for each device; see [home.Effect]. It must not block. It may be nil.
-	Expired func(*invitation.View)
+	Expired func(*protocol.View)
 	// AskStored looks for the outcome that another node may have decided, and passes the answer to [Host.ReceiveStored].
 	// It must not block, and may leave a question unanswered. If it is nil, the machines decide without asking.
 	AskStored func(home.Question)
 	// Query is called when a device asks for an invitation that its home does not know, and gets the answer NOT_FOUND as
 	// an argument. It must send that answer or a better one, and must not block. If Query is nil, the host sends
 	// NOT_FOUND.
-	Query func(d facts.Device, conn uint64, a *invitation.Answer)
+	Query func(d facts.Device, conn uint64, a *protocol.Answer)
 	// Busy returns a user's do-not-disturb, which applies in addition to what the user's devices report. It must not
 	// block. If Busy is nil, no user has one.
 	Busy func(invitation.User) facts.Busy
@@ -200,7 +202,7 @@ func (h *Host) SetView(v home.View) {
 func (h *Host) currentView() *home.View {
 	v := h.members
 	v.StoresOutcomes = h.options.AskStored != nil
-	v.ResumedAt = invitation.Time(h.resumedAt.Load())
+	v.ResumedAt = mono.Time(h.resumedAt.Load())
 	v.Quiet = v.Quiet || v.ResumedAt != 0 && h.Now() < v.ResumedAt.Add(home.QuietAfterPause)
 	return &v
 }
@@ -227,8 +229,8 @@ func (h *Host) Connect(conn uint64, age time.Duration, login *invitation.Login) 
 
 // FromDevice handles a message from a device. Accepts, and messages that the device does not repeat, are never
 // rejected.
-func (h *Host) FromDevice(d facts.Device, conn uint64, up invitation.Up) error {
-	accepts := up.Call != nil && up.Call.Request == invitation.Accept
+func (h *Host) FromDevice(d facts.Device, conn uint64, up protocol.Up) error {
+	accepts := up.Call != nil && up.Call.Request == protocol.Accept
 	if accepts || up.Word != nil || up.Busy != nil || up.Talk != nil && up.Talk.Leg != nil {
 		return h.homes.TellAlways(d, &deviceInput{conn, up})
 	}
@@ -324,7 +326,7 @@ func (h *Host) expire() {
 }
 
 // Now returns the node's time.
-func (h *Host) Now() invitation.Time { return h.system.Now() }
+func (h *Host) Now() mono.Time { return h.system.Now() }
 
 // Pool returns Options.Pool.
 func (h *Host) Pool() *facts.Pool { return h.options.Pool }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -115,14 +116,14 @@ func TestPresence(t *testing.T) {
 	in(t, 1, session.Config{}, func(t *testing.T, w *world) {
 		host := w.nodes[0].host
 		var got []invitation.Presence
-		link, err := w.nodes[0].Dial(t.Context(), invitation.Login{User: "bob", Device: "b"}, told(func(invitation.Down) {
+		link, err := w.nodes[0].Dial(t.Context(), invitation.Login{User: "bob", Device: "b"}, told(func(protocol.Down) {
 			got = append(got, host.Presence("bob"))
 		}))
 		if err != nil {
 			t.Fatal(err)
 		}
 		synctest.Wait()
-		if err := link.Say(invitation.Up{Logout: true}); err != nil {
+		if err := link.Say(protocol.Up{Logout: true}); err != nil {
 			t.Error(err)
 		}
 		synctest.Wait()
@@ -133,9 +134,9 @@ func TestPresence(t *testing.T) {
 }
 
 // told is a client.Receiver that passes each message to a function.
-type told func(invitation.Down)
+type told func(protocol.Down)
 
-func (f told) Receive(down invitation.Down) { f(down) }
+func (f told) Receive(down protocol.Down) { f(down) }
 
 func (told) Lost(error) {}
 
@@ -203,7 +204,7 @@ func TestLoginDuringAStandstill(t *testing.T) {
 // hears is a client.Receiver that records only how the connection ends.
 type hears func(error)
 
-func (hears) Receive(invitation.Down) {}
+func (hears) Receive(protocol.Down) {}
 
 func (h hears) Lost(err error) { h(err) }
 
@@ -219,7 +220,7 @@ func TestWordsAreNotLost(t *testing.T) {
 			word := invitation.Word{
 				Kind: invitation.WordSeen, ID: invitation.NewID("alice", "a", strconv.Itoa(i)), Side: invitation.Callee,
 			}
-			if err := link.Say(invitation.Up{Word: &word}); err != nil {
+			if err := link.Say(protocol.Up{Word: &word}); err != nil {
 				t.Errorf("word %d: %v", i, err)
 				break
 			}
@@ -233,6 +234,6 @@ func TestWordsAreNotLost(t *testing.T) {
 // reads is a client.Receiver that blocks until the channel is closed.
 type reads chan struct{}
 
-func (r reads) Receive(invitation.Down) { <-r }
+func (r reads) Receive(protocol.Down) { <-r }
 
 func (reads) Lost(error) {}

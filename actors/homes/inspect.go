@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -32,7 +33,7 @@ func awaitReply[T any](ctx context.Context, h *Host, reply <-chan T) (T, error) 
 type Invitation struct {
 	home.Summary
 
-	Sent, Reached invitation.Time // when it was sent, if known, and when its stage was reached
+	Sent, Reached mono.Time // when it was sent, if known, and when its stage was reached
 }
 
 // Device returns the state of the home of a device on this node, or nil if there is none. An actor must not call it.

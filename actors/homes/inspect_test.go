@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -23,7 +24,7 @@ func TestCloseEndsTheWaitsForAnActor(t *testing.T) {
 		}
 		waits := []func(){
 			func() { host.Move(t.Context(), alice, blockActor) },
-			func() { host.TrySend(t.Context(), alice, &invitation.Call{Request: invitation.Send, Callee: "bob"}) },
+			func() { host.TrySend(t.Context(), alice, &protocol.Call{Request: protocol.Send, Callee: "bob"}) },
 			func() {
 				if _, err := host.Device(t.Context(), alice); !errors.Is(err, invitation.Unavailable) {
 					t.Errorf("got %v, want UNAVAILABLE", err)

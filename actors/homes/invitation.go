@@ -4,6 +4,8 @@ import (
 	"github.com/ringfleet/ringfleet/actors/engine"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -13,7 +15,7 @@ import (
 type invitationActor struct {
 	host     *Host
 	machine  home.Invitation
-	timer    invitation.Time
+	timer    mono.Time
 	reported reported
 }
 
@@ -72,7 +74,7 @@ func (a *invitationActor) Receive(c *engine.Context, msg any) {
 		m.Revoke(a.host.leases)
 		c.Leave()
 	} else {
-		arm(c, &a.timer, invitation.Earliest(m.Deadline(), a.answerDeadline(now)), msg)
+		arm(c, &a.timer, mono.Earliest(m.Deadline(), a.answerDeadline(now)), msg)
 	}
 	a.host.release(msg)
 }
@@ -107,7 +109,7 @@ func (h *Host) toInvitation(m *home.ToInvitation) {
 func (h *Host) rejectInvitation(m *home.ToInvitation) {
 	if m.FromDevice != nil && m.FromDevice.Call != nil {
 		send := m.FromDevice.Call
-		h.options.Network.Device(m.Caller.Conn, &invitation.Down{Answer: &invitation.Answer{
+		h.options.Network.Device(m.Caller.Conn, &protocol.Down{Answer: &protocol.Answer{
 			Request: send.Request, RequestID: send.RequestID, Error: invitation.Unavailable,
 			Refusal: invitation.NodeBusy.Refusal(),
 		}})

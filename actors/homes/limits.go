@@ -7,6 +7,7 @@ import (
 	"github.com/ringfleet/ringfleet/actors/engine"
 	"github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -57,13 +58,13 @@ func (h *Host) Limits(ctx context.Context, d facts.Device) invitation.Limits {
 
 // trySend is the input of a home for [Host.TrySend].
 type trySend struct {
-	send  *invitation.Call
-	reply chan<- invitation.Answer
+	send  *protocol.Call
+	reply chan<- protocol.Answer
 }
 
 // TrySend returns the error that a device's send would get now. The answer is OK if the home does not answer in time.
-func (h *Host) TrySend(ctx context.Context, d facts.Device, send *invitation.Call) (a invitation.Answer) {
-	reply := make(chan invitation.Answer, 1)
+func (h *Host) TrySend(ctx context.Context, d facts.Device, send *protocol.Call) (a protocol.Answer) {
+	reply := make(chan protocol.Answer, 1)
 	if h.homes.Tell(d, trySend{send, reply}) == nil {
 		a, _ = awaitReply(ctx, h, reply)
 	}

@@ -5,7 +5,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/actors/engine"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 )
 
 // The inputs of a home for a logout by the back end.
@@ -36,6 +36,6 @@ func (a *sessionActor) logOut(c *engine.Context, m logOut) {
 	if a.calls != nil && a.machine.Conn() == m.conn {
 		a.step(c.Now(), nil, leaveCalls{}, false)
 	}
-	a.handle(c, &deviceInput{m.conn, invitation.Up{Logout: true}})
+	a.handle(c, &deviceInput{m.conn, protocol.Up{Logout: true}})
 	close(m.done)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -16,7 +17,7 @@ type lateAnswer struct {
 	*conn
 
 	node    *node
-	reports chan invitation.Up
+	reports chan protocol.Up
 }
 
 func (l *lateAnswer) Dial(ctx context.Context, login invitation.Login, to client.Receiver) (client.Link, error) {
@@ -25,7 +26,7 @@ func (l *lateAnswer) Dial(ctx context.Context, login invitation.Login, to client
 	return l, err
 }
 
-func (l *lateAnswer) Say(up invitation.Up) error {
+func (l *lateAnswer) Say(up protocol.Up) error {
 	if up.Talk != nil && up.Talk.Leg != nil && up.Talk.Leg.Answered {
 		l.reports <- up
 		return nil
@@ -48,7 +49,7 @@ func logOutDuringAnswer(t *testing.T, reportIsFirst bool) {
 	w := newWorldWithCalls(t)
 	defer w.end()
 	n := w.nodes[0]
-	link, incoming := &lateAnswer{node: n, reports: make(chan invitation.Up, 100)}, make(chan *client.Call, 1)
+	link, incoming := &lateAnswer{node: n, reports: make(chan protocol.Up, 100)}, make(chan *client.Call, 1)
 	bob, err := client.Dial(t.Context(), link, client.Options{
 		User: "bob", Joinable: true, OnCall: func(c *client.Call) { incoming <- c },
 	})

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -14,13 +16,13 @@ const answerTimeout = time.Second
 
 // reported is what Options.Observer and Options.Events have received about an invitation.
 type reported struct {
-	sent        invitation.Time // when it was sent or, if that is unknown, when it came to this node
-	reached     invitation.Time // when the last reported stage was reached
-	rang        invitation.Time
-	answered    invitation.Time
+	sent        mono.Time // when it was sent or, if that is unknown, when it came to this node
+	reached     mono.Time // when the last reported stage was reached
+	rang        mono.Time
+	answered    mono.Time
 	decided     int64 // see Stage.Decided
 	known       bool
-	stage       invitation.Stage
+	stage       protocol.Stage
 	sentKinds   uint8              // the sent events, a bit for each kind
 	outcome     invitation.Outcome // of the last EventEnded, final or not
 	asking      bool               // the last Summary.Asking
@@ -29,7 +31,7 @@ type reported struct {
 }
 
 // observe reports what an input has changed.
-func (a *invitationActor) observe(now invitation.Time) {
+func (a *invitationActor) observe(now mono.Time) {
 	s := a.machine.Summary()
 	if s.View.Terms == nil {
 		return
@@ -44,14 +46,14 @@ func (a *invitationActor) observe(now invitation.Time) {
 	}
 	// A recreated invitation may learn of the ring together with the answer.
 	answeredAfterMove := !s.First && s.View.Chosen != ""
-	rangBeforeEnd := s.View.Stage < invitation.Ended || answeredAfterMove
+	rangBeforeEnd := s.View.Stage < protocol.Ended || answeredAfterMove
 	if w.rang == 0 && rangBeforeEnd {
 		w.rang = s.Rang
 	}
 	if w.answered == 0 && s.View.Chosen != "" {
 		w.answered = cmp.Or(s.Accepted, now)
 	}
-	if w.decided == 0 && s.View.Stage == invitation.Ended {
+	if w.decided == 0 && s.View.Stage == protocol.Ended {
 		w.decided = a.host.options.WallClock().UnixMicro()
 	}
 	if o := a.host.options.Observer; o != nil && (first || s.View.Stage != w.stage) {
@@ -73,7 +75,7 @@ func (a *invitationActor) observe(now invitation.Time) {
 	a.emitEvents(&s, now)
 }
 
-func (a *invitationActor) stage(s *home.Summary, now invitation.Time) Stage {
+func (a *invitationActor) stage(s *home.Summary, now mono.Time) Stage {
 	w := &a.reported
 	return Stage{
 		View: s.View, Now: now, Sent: w.sent, From: w.stage, Since: w.reached, Rang: w.rang, Answered: w.answered,
@@ -83,7 +85,7 @@ func (a *invitationActor) stage(s *home.Summary, now invitation.Time) Stage {
 }
 
 // emitEvents sends the events that are due, each once and in order.
-func (a *invitationActor) emitEvents(s *home.Summary, now invitation.Time) {
+func (a *invitationActor) emitEvents(s *home.Summary, now mono.Time) {
 	e, w, v := a.host.options.Events, &a.reported, &s.View
 	corrects := v.Outcome == invitation.Accepted && w.outcome != invitation.Accepted // a confirm overrides other outcomes
 	if e == nil || w.sentKinds>>invitation.EventEnded&1 != 0 && !corrects {
@@ -93,7 +95,7 @@ func (a *invitationActor) emitEvents(s *home.Summary, now invitation.Time) {
 		if a.delaysSent(s, now) {
 			return
 		}
-		w.sentEnded = v.Stage == invitation.Ended
+		w.sentEnded = v.Stage == protocol.Ended
 	}
 	emitOnce := func(kind invitation.EventKind, why invitation.Reason) {
 		if w.sentKinds>>kind&1 == 0 {
@@ -105,7 +107,7 @@ func (a *invitationActor) emitEvents(s *home.Summary, now invitation.Time) {
 	}
 	emitOnce(invitation.EventSent, invitation.NoReason)
 	if why := a.unreachable(s, now); why != invitation.NoReason {
-		if v.Stage == invitation.Accepting {
+		if v.Stage == protocol.Accepting {
 			emitOnce(invitation.EventCallerOffline, why)
 		} else {
 			w.offlineSent = true
@@ -115,11 +117,11 @@ func (a *invitationActor) emitEvents(s *home.Summary, now invitation.Time) {
 	if w.rang != 0 {
 		emitOnce(invitation.EventRinging, invitation.NoReason)
 	}
-	if v.Stage >= invitation.Accepting {
+	if v.Stage >= protocol.Accepting {
 		emitOnce(invitation.EventClose, invitation.NoReason)
 	}
 	switch {
-	case v.Stage != invitation.Ended, s.Guessed:
+	case v.Stage != protocol.Ended, s.Guessed:
 	case s.Final:
 		w.sentKinds |= 1 << invitation.EventEnded
 		w.outcome = v.Outcome
@@ -131,21 +133,21 @@ func (a *invitationActor) emitEvents(s *home.Summary, now invitation.Time) {
 }
 
 // delaysSent reports whether EventSent waits for the callee's side; see Options.DelaySent.
-func (a *invitationActor) delaysSent(s *home.Summary, now invitation.Time) bool {
-	undecided := s.First && s.View.Stage == invitation.Offering && s.CalleeSilent
+func (a *invitationActor) delaysSent(s *home.Summary, now mono.Time) bool {
+	undecided := s.First && s.View.Stage == protocol.Offering && s.CalleeSilent
 	return a.host.options.DelaySent && undecided && now < a.reported.reached.Add(answerTimeout)
 }
 
 // unreachable returns why the device that the invitation waits for does not answer. Before the invitation rings, it
 // waits for the callee's device. After an accept, it waits for the caller's device.
-func (a *invitationActor) unreachable(s *home.Summary, now invitation.Time) invitation.Reason {
+func (a *invitationActor) unreachable(s *home.Summary, now mono.Time) invitation.Reason {
 	late := now >= a.reported.reached.Add(answerTimeout)
 	switch {
-	case s.View.Stage == invitation.Offering && s.CalleeOffline:
+	case s.View.Stage == protocol.Offering && s.CalleeOffline:
 		return invitation.CalleeOffline
-	case s.View.Stage == invitation.Offering && late:
+	case s.View.Stage == protocol.Offering && late:
 		return invitation.NoResponse
-	case s.View.Stage != invitation.Accepting || s.View.Terms.Device == invitation.Agent:
+	case s.View.Stage != protocol.Accepting || s.View.Terms.Device == invitation.Agent:
 		return invitation.NoReason
 	case s.CallerOffline:
 		return invitation.CallerOffline
@@ -156,10 +158,10 @@ func (a *invitationActor) unreachable(s *home.Summary, now invitation.Time) invi
 }
 
 // answerDeadline returns when the awaited device counts as unreachable; 0: no device is awaited.
-func (a *invitationActor) answerDeadline(now invitation.Time) invitation.Time {
+func (a *invitationActor) answerDeadline(now mono.Time) mono.Time {
 	w := &a.reported
 	at := w.reached.Add(answerTimeout)
-	if a.host.options.Events == nil || at <= now || w.stage != invitation.Offering && w.stage != invitation.Accepting {
+	if a.host.options.Events == nil || at <= now || w.stage != protocol.Offering && w.stage != protocol.Accepting {
 		return 0
 	}
 	return at
@@ -176,11 +178,11 @@ func (a *invitationActor) reportAwaited(m *home.ToInvitation) {
 }
 
 // reportRemoval reports that the invitation was removed from this node.
-func (a *invitationActor) reportRemoval(now invitation.Time) {
+func (a *invitationActor) reportRemoval(now mono.Time) {
 	o, s := a.host.options.Observer, a.machine.Summary()
 	switch {
 	case o == nil || !a.reported.known:
-	case s.View.Stage == invitation.Ended:
+	case s.View.Stage == protocol.Ended:
 		o.Settled(a.stage(&s, now))
 	default:
 		o.Departed(a.stage(&s, now))

@@ -4,24 +4,26 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // Stage is the report to an [Observer] that an invitation has reached a stage.
 type Stage struct {
-	View  invitation.View // the current state
-	Now   invitation.Time
-	Sent  invitation.Time  // when the invitation was sent
-	First bool             // this is the first stage
-	From  invitation.Stage // the previous stage
-	Since invitation.Time  // when the previous stage was reached
+	View  protocol.View // the current state
+	Now   mono.Time
+	Sent  mono.Time      // when the invitation was sent
+	First bool           // this is the first stage
+	From  protocol.Stage // the previous stage
+	Since mono.Time      // when the previous stage was reached
 
-	Rang       invitation.Time // when a device first showed it; 0: none has
-	Answered   invitation.Time // when it was accepted or refused; 0: it was not
-	Decided    int64           // when it reached Ended on this node, in Unix microseconds; 0: it has not
-	Recovered  bool            // the invitation was recreated after the loss of a node, and its time of sending is unknown
-	Guessed    bool            // another node has reported the true outcome, which this node must not replace
-	CallerAway bool            // the caller's device is not connected to this node
+	Rang       mono.Time // when a device first showed it; 0: none has
+	Answered   mono.Time // when it was accepted or refused; 0: it was not
+	Decided    int64     // when it reached Ended on this node, in Unix microseconds; 0: it has not
+	Recovered  bool      // the invitation was recreated after the loss of a node, and its time of sending is unknown
+	Guessed    bool      // another node has reported the true outcome, which this node must not replace
+	CallerAway bool      // the caller's device is not connected to this node
 
 	// EventCalleeOffline was sent, here or perhaps by another node
 	Unreachable  invitation.Reason // with EventCalleeOffline and EventCallerOffline: why the device does not answer

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -15,7 +16,7 @@ import (
 // seen counts what the observers of all nodes receive. It implements Observer.
 type seen struct {
 	mu      sync.Mutex
-	live    [invitation.Stages]int
+	live    [protocol.Stages]int
 	sent    int
 	settled int
 	took    []string      // to reach each stage
@@ -69,7 +70,7 @@ func (s *seen) Late(by time.Duration) {
 }
 
 // now returns how many invitations are in each stage.
-func (s *seen) now() [invitation.Stages]int {
+func (s *seen) now() [protocol.Stages]int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.live
@@ -93,7 +94,7 @@ func (s *seen) isOver(t *testing.T, calls int) {
 	sleep(time.Minute)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.live != ([invitation.Stages]int{}) || s.sent != calls || s.settled != calls {
+	if s.live != ([protocol.Stages]int{}) || s.sent != calls || s.settled != calls {
 		t.Errorf("%d invitations were sent and %d have settled, want %d; live are %v", s.sent, s.settled, calls, s.live)
 	}
 }
@@ -177,7 +178,7 @@ func TestRoaming(t *testing.T) {
 				w.nodes[2].roam(w.nodes[3])
 				w.nodes[1].roam(w.nodes[2])
 				sleep(10 * time.Second)
-				if live := s.now(); live != [invitation.Stages]int{invitation.Ringing: 1} {
+				if live := s.now(); live != [protocol.Stages]int{protocol.Ringing: 1} {
 					t.Errorf("live are %v, want one that rings", live)
 				}
 				var err error

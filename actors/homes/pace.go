@@ -8,6 +8,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/home"
 	"github.com/ringfleet/ringfleet/internal/core/pace"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -32,7 +33,7 @@ func (h *Host) newPacer() *pace.Pacer {
 	})
 }
 
-func (h *Host) readAt(m facts.Member) invitation.Time {
+func (h *Host) readAt(m facts.Member) mono.Time {
 	silence, ok := h.options.Marks.Silence(m)
 	if !ok {
 		return 0
@@ -115,11 +116,11 @@ func (h *Host) AwaitDevices(ctx context.Context, user invitation.User) bool {
 }
 
 // urgentDeadline is deadline without the upkeep.
-func (a *sessionActor) urgentDeadline() invitation.Time {
+func (a *sessionActor) urgentDeadline() mono.Time {
 	if a.calls == nil {
 		return a.machine.UrgentDeadline()
 	}
-	return invitation.Earliest(a.machine.UrgentDeadline(), a.calls.UrgentDeadline())
+	return mono.Earliest(a.machine.UrgentDeadline(), a.calls.UrgentDeadline())
 }
 
 // onTime is how late a timer may be on a node that is not behind. Such a node renews a ticket without a turn, because
@@ -127,7 +128,7 @@ func (a *sessionActor) urgentDeadline() invitation.Time {
 const onTime = 100 * time.Millisecond
 
 // takeUpkeepTurn reports whether the home may do its upkeep now. Otherwise it gets an update when its turn has come.
-func (a *sessionActor) takeUpkeepTurn(now invitation.Time) bool {
+func (a *sessionActor) takeUpkeepTurn(now mono.Time) bool {
 	view, device := a.host.view.Load(), a.machine.Session().Device
 	owner := view.Owner(device.User)
 	onlyTicket := a.calls != nil && a.calls.UpkeepIsLocal(now, view, a.host.leases) && now < a.machine.Deadline()

@@ -11,6 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/cluster/directory"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -36,7 +37,7 @@ func TestPanicIsSupervised(t *testing.T) {
 		homesLeft uint64
 	}{
 		"home": {func(n *node, _ *seen, once func(bool) bool) {
-			n.fails = func(down *invitation.Down) bool { return once(down.Notice != nil && down.Notice.Peer == "alice") }
+			n.fails = func(down *protocol.Down) bool { return once(down.Notice != nil && down.Notice.Peer == "alice") }
 		}, 1},
 		"invitation": {func(_ *node, s *seen, once func(bool) bool) {
 			s.panics = func(stage Stage) bool { return once(stage.View.Terms.Callee == "bob") }
@@ -97,7 +98,7 @@ func TestPanicDuringACall(t *testing.T) {
 		defer w.end()
 		n := w.nodes[0]
 		var panicked atomic.Bool
-		n.fails = func(down *invitation.Down) bool {
+		n.fails = func(down *protocol.Down) bool {
 			return down.Talk != nil && down.Talk.Message != nil && !panicked.Swap(true)
 		}
 		wantTalking := func(want int) {

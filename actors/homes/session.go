@@ -7,6 +7,8 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -19,7 +21,7 @@ type sessionActor struct {
 	calls    *calls   // nil: the device has no calls
 	backlog  *backlog // nil: the home is not behind
 	session  string   // the Session of the login that the home has accepted last
-	timer    invitation.Time
+	timer    mono.Time
 	balanced bool // the device is moving because of [Host.Move]
 }
 
@@ -31,12 +33,12 @@ type (
 	connect struct {
 		conn   uint64
 		login  invitation.Login
-		at     invitation.Time // when the login reached the host
-		opened invitation.Time // when its connection was opened
+		at     mono.Time // when the login reached the host
+		opened mono.Time // when its connection was opened
 	}
 	deviceInput struct {
 		conn uint64
-		up   invitation.Up
+		up   protocol.Up
 	}
 	disconnect struct {
 		conn    uint64
@@ -57,7 +59,7 @@ func (h *Host) newHome(d facts.Device, msg any) engine.Behavior {
 
 // stale reports whether a login was waiting while the process was suspended: the device may have connected to another
 // node meanwhile.
-func (h *Host) stale(m *connect) bool { return invitation.Time(h.resumedAt.Load()) > m.at }
+func (h *Host) stale(m *connect) bool { return mono.Time(h.resumedAt.Load()) > m.at }
 
 // noHome handles messages to a device that has no home here.
 func (h *Host) noHome(_ facts.Device, msg any) {
@@ -78,7 +80,7 @@ func (h *Host) noHome(_ facts.Device, msg any) {
 	case changeCall:
 		m.reply <- nil
 	case trySend:
-		m.reply <- invitation.Answer{}
+		m.reply <- protocol.Answer{}
 	case logOut:
 		h.endInternal(m.conn)
 		close(m.done)
@@ -89,7 +91,7 @@ func (h *Host) noHome(_ facts.Device, msg any) {
 
 func (h *Host) endInternal(conn uint64) {
 	if conn != 0 {
-		h.options.Network.Device(conn, &invitation.Down{Ending: &invitation.Ending{End: invitation.EndInternal}})
+		h.options.Network.Device(conn, &protocol.Down{Ending: &protocol.Ending{End: invitation.EndInternal}})
 	}
 }
 

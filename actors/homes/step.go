@@ -4,11 +4,11 @@ import (
 	"github.com/ringfleet/ringfleet/actors/engine"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/home"
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 )
 
 // step passes an input to a machine and carries out the effects.
-func (h *Host) step(now invitation.Time, input func(*home.Step)) {
+func (h *Host) step(now mono.Time, input func(*home.Step)) {
 	s := h.steps.Get().(*home.Step)
 	s.Now, s.View = now, h.view.Load()
 	input(s)
@@ -70,7 +70,7 @@ func (h *Host) carryOut(e *home.Effect) {
 }
 
 // arm sets an actor's timer if the deadline has changed, or the timer has just expired.
-func arm(c *engine.Context, timer *invitation.Time, deadline invitation.Time, msg any) {
+func arm(c *engine.Context, timer *mono.Time, deadline mono.Time, msg any) {
 	if _, ticked := msg.(engine.Tick); ticked || deadline != *timer {
 		*timer = deadline
 		c.Arm(deadline)

@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 )
 
 // A node can lose most of its connections at once, for example because its load balancer restarts. The devices then
@@ -23,13 +23,13 @@ const surgeTime = 2 * time.Second
 // rate notices that events happen often.
 type rate struct {
 	mu        sync.Mutex
-	since     invitation.Time // the start of the current second
-	count     int             // in that second
-	highUntil invitation.Time
+	since     mono.Time // the start of the current second
+	count     int       // in that second
+	highUntil mono.Time
 }
 
 // add counts an event. The rate is high from perSecond events on.
-func (r *rate) add(now invitation.Time, perSecond int) {
+func (r *rate) add(now mono.Time, perSecond int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if now >= r.since.Add(time.Second) {
@@ -40,7 +40,7 @@ func (r *rate) add(now invitation.Time, perSecond int) {
 	}
 }
 
-func (r *rate) high(now invitation.Time) bool {
+func (r *rate) high(now mono.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return now < r.highUntil

@@ -9,7 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/home"
 	"github.com/ringfleet/ringfleet/internal/core/pace"
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 )
 
 // A machine sees a new view with its next input, so the host sends an update to the machines that a change concerns.
@@ -21,7 +21,7 @@ import (
 type updates struct {
 	active, owners pass
 	activeHomes    activeHomes
-	pausedAt       invitation.Time // the last long pause that the active pass has handled
+	pausedAt       mono.Time // the last long pause that the active pass has handled
 }
 
 // pass merges all views that arrive during a pass over the machines into one further pass.
@@ -156,13 +156,13 @@ func (all views) mayChangeOwners() bool {
 const lossKept = 15 * time.Minute
 
 // lossTimes returns LostAt for the view that follows another view.
-func lossTimes(before, after *home.View, now invitation.Time) map[facts.Member]invitation.Time {
-	times := map[facts.Member]invitation.Time{}
+func lossTimes(before, after *home.View, now mono.Time) map[facts.Member]mono.Time {
+	times := map[facts.Member]mono.Time{}
 	maps.Copy(times, before.LostAt)
 	for _, m := range before.Members {
 		times[m] = now
 	}
-	maps.DeleteFunc(times, func(m facts.Member, at invitation.Time) bool {
+	maps.DeleteFunc(times, func(m facts.Member, at mono.Time) bool {
 		return after.Members.Has(m) || now >= at.Add(lossKept)
 	})
 	return times

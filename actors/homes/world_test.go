@@ -17,6 +17,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
 	"github.com/ringfleet/ringfleet/internal/wire"
@@ -55,8 +56,8 @@ type node struct {
 	last   uint64
 	conns  map[uint64]*conn
 	gone   bool
-	next   *node                       // where its devices connect now
-	fails  func(*invitation.Down) bool // whether to panic on a message to a device; may be nil
+	next   *node                     // where its devices connect now
+	fails  func(*protocol.Down) bool // whether to panic on a message to a device; may be nil
 }
 
 type conn struct {
@@ -256,7 +257,7 @@ func (w *world) travels(from, to *node, m *facts.Message) *facts.Message {
 }
 
 // Device implements Network.
-func (n *node) Device(number uint64, down *invitation.Down) {
+func (n *node) Device(number uint64, down *protocol.Down) {
 	if n.fails != nil && n.fails(down) {
 		panic("a fault of the test")
 	}
@@ -295,7 +296,7 @@ func (n *node) Dial(_ context.Context, login invitation.Login, receiver client.R
 }
 
 // Say implements client.Link.
-func (c *conn) Say(up invitation.Up) error { return c.node.host.FromDevice(c.device, c.number, up) }
+func (c *conn) Say(up protocol.Up) error { return c.node.host.FromDevice(c.device, c.number, up) }
 
 // Request implements client.Link.
 func (*conn) Request(context.Context, wire.RequestBody) (wire.ReplyBody, error) {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -62,7 +63,7 @@ func (r *request) knowsAllDevices(recreated bool) bool {
 // such an offer may be wrong while a device of the callee has not registered.
 func NeedsAllDevices(m *facts.Message) bool {
 	offers := m.Route != facts.Lookup && m.Sync != nil && m.Sync.Facts.Invite != nil
-	return offers && m.Sync.Facts.State().Stage == invitation.Offering
+	return offers && m.Sync.Facts.State().Stage == protocol.Offering
 }
 
 // outdated reports whether a connected device may have registered with another owner since it last registered here. Its
@@ -125,7 +126,7 @@ func (r *request) remember(online bool) (full bool) {
 	if c != nil {
 		e.setCounts(c, false)
 	}
-	waits := !online && sync.Facts.State().Stage < invitation.Ended
+	waits := !online && sync.Facts.State().Stage < protocol.Ended
 	if waits && (int(e.count) >= config.MaxCallers || e.countedFrom(from) >= config.MaxPerCaller) {
 		if c != nil {
 			c.waiting = false

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -93,7 +94,7 @@ func offer(node facts.Member, caller int) *facts.Message {
 	m := &facts.Message{
 		From: facts.Address{Node: node, Device: from}, To: facts.Address{Node: node, Device: facts.Device{User: "support"}},
 		Sync: &facts.Sync{Side: invitation.Callee, Ring: true, Facts: facts.Facts{
-			Invite: &invitation.Terms{Caller: from.User, Device: from.Name, Callee: "support", Timers: invitation.DefaultTimers},
+			Invite: &protocol.Terms{Caller: from.User, Device: from.Name, Callee: "support", Timers: invitation.DefaultTimers},
 			Caller: facts.Place{Number: 1, Node: node},
 		}},
 	}

@@ -5,11 +5,12 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // Time is a point on the clock of the directory's node.
-type Time = invitation.Time
+type Time = mono.Time
 
 // Config are the limits and policies of the deployment. None of the numbers may be 0.
 type Config struct {

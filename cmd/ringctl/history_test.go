@@ -6,20 +6,21 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 func TestGetUserShowsHistory(t *testing.T) {
 	s := testdb.SQLite(t)
-	ended := invitation.Event{
+	ended := protocol.Event{
 		Kind: invitation.EventEnded, ID: invitation.NewID("alice", "phone", "key"), At: time.Now().UnixMicro(),
 		Caller: "alice", Callee: "bob", Outcome: invitation.Accepted, Local: invitation.LocalAcceptedByRemote,
 	}
 	hungUp := ended
-	hungUp.Kind, hungUp.CallEnd = invitation.EventCallEnded, &invitation.CallEnd{Talk: 83 * time.Second}
+	hungUp.Kind, hungUp.CallEnd = invitation.EventCallEnded, &protocol.CallEnd{Talk: 83 * time.Second}
 	hungUp.CallerMediaTime = new(time.Minute)
-	if err := s.AddEvents(t.Context(), []*invitation.Event{&ended, &hungUp}); err != nil {
+	if err := s.AddEvents(t.Context(), []*protocol.Event{&ended, &hungUp}); err != nil {
 		t.Fatal(err)
 	}
 	_, ringctl := configuredAPINode(t, ringfleet.Config{Store: s, HistoryRetention: time.Hour})

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/command/printable"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -53,7 +54,7 @@ func (t *trace) observer(user invitation.User) func(client.Observation) {
 // withAnswerState returns o with the state that follows the answer to a send. The client reports the state from before
 // the answer.
 func withAnswerState(o client.Observation) client.Observation {
-	if o.Step == client.StepAnswered && o.Request == invitation.Send && o.Err == nil &&
+	if o.Step == client.StepAnswered && o.Request == protocol.Send && o.Err == nil &&
 		o.LocalState == invitation.LocalIdle {
 		o.LocalState = invitation.LocalSentToRemote
 		if o.Notice != nil {

@@ -15,6 +15,7 @@ import (
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -38,7 +39,7 @@ func (p *posted) ServeHTTP(_ http.ResponseWriter, r *http.Request) {
 }
 
 // deliver posts events to a server, and returns the request.
-func deliver(t *testing.T, single bool, sent ...*invitation.Event) *posted {
+func deliver(t *testing.T, single bool, sent ...*protocol.Event) *posted {
 	t.Helper()
 	p := new(posted)
 	server := httptest.NewServer(p)
@@ -73,8 +74,8 @@ func deliver(t *testing.T, single bool, sent ...*invitation.Event) *posted {
 	return p
 }
 
-func ended(key string) *invitation.Event {
-	return &invitation.Event{
+func ended(key string) *protocol.Event {
+	return &protocol.Event{
 		Kind: invitation.EventEnded, ID: invitation.NewID("alice", "phone", key), At: time.Now().UnixMicro(), Caller: "alice",
 		CallerDevice: "phone", Callee: "bob", CalleeDevice: "desk", ChannelID: "房间-7", Content: `"dinner?" <&> 晚饭`,
 		Outcome: invitation.Accepted, Local: invitation.LocalAcceptedByRemote, SetUp: time.Millisecond, Ring: time.Second,

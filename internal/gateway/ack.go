@@ -1,18 +1,20 @@
 package gateway
 
-import "github.com/ringfleet/ringfleet/invitation"
+import (
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+)
 
 // A device may acknowledge each text of a call, and an acknowledgement covers all earlier texts of its stream. So of the
 // acknowledgements that arrive together, only the last one needs to reach the other side. No acknowledgement waits for
 // more input: the reader releases it when it has handled what one read has returned.
 
 // isAck reports whether t is an acknowledgement in a call, without a text.
-func isAck(t *invitation.Talk) bool {
+func isAck(t *protocol.Talk) bool {
 	return t != nil && t.Message != nil && t.Message.Seq == 0 && t.Message.EarlyOffer == ""
 }
 
 // holdAck keeps an acknowledgement until releaseAck. It replaces a held acknowledgement that it covers.
-func (c *conn) holdAck(t *invitation.Talk) {
+func (c *conn) holdAck(t *protocol.Talk) {
 	if c.heldAck != nil {
 		held, next := c.heldAck.Message, t.Message
 		if held.ID != next.ID || held.PeerLegID != next.PeerLegID || held.Peer != next.Peer || held.Ack > next.Ack {

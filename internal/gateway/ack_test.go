@@ -8,6 +8,7 @@ import (
 
 	"github.com/gobwas/ws"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -15,7 +16,7 @@ import (
 // TestAcknowledgementsAreMerged: of the acknowledgements of a stream that arrive together, the last one is passed on.
 func TestAcknowledgementsAreMerged(t *testing.T) {
 	one, other := invitation.NewID("bob", "phone", "1"), invitation.NewID("bob", "phone", "2")
-	type message = invitation.CallMessage
+	type message = protocol.CallMessage
 	ack := func(n uint32) message { return message{ID: one, PeerLegID: 1, Ack: n} }
 	for name, test := range map[string]struct {
 		sent   []message
@@ -36,7 +37,7 @@ func TestAcknowledgementsAreMerged(t *testing.T) {
 			c := w.online("alice")
 			var together []byte
 			for _, m := range test.sent {
-				data, err := wire.EncodeUp(nil, c.codec, wire.ClientFrame{Up: invitation.Up{Talk: &invitation.Talk{Message: &m}}})
+				data, err := wire.EncodeUp(nil, c.codec, wire.ClientFrame{Up: protocol.Up{Talk: &protocol.Talk{Message: &m}}})
 				if err != nil {
 					w.t.Fatal(err)
 				}

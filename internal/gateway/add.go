@@ -5,13 +5,14 @@ import (
 	"errors"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // addTask is the row of an Add in the table of requests. It is ordered, so that each add sees the guests of the earlier
 // adds, and a cancel follows its add.
-func (g *Gateway) addTask(user invitation.User, device invitation.Device, add *invitation.Add) task {
+func (g *Gateway) addTask(user invitation.User, device invitation.Device, add *protocol.Add) task {
 	return task{
 		name: "add", empty: wire.AddState{}, enabled: true, ordered: true, repeated: true,
 		timeout: g.config.HookTimeout + changeTimeout,
@@ -20,11 +21,11 @@ func (g *Gateway) addTask(user invitation.User, device invitation.Device, add *i
 }
 
 func (g *Gateway) add(
-	ctx context.Context, user invitation.User, device invitation.Device, add *invitation.Add,
+	ctx context.Context, user invitation.User, device invitation.Device, add *protocol.Add,
 ) wire.Reply {
-	send := &invitation.Call{
-		Request: invitation.Send, Key: add.Key, Callee: add.User, Content: add.Content, Timers: add.Timers,
-		Adds: &invitation.Addition{To: add.To},
+	send := &protocol.Call{
+		Request: protocol.Send, Key: add.Key, Callee: add.User, Content: add.Content, Timers: add.Timers,
+		Adds: &protocol.Addition{To: add.To},
 	}
 	if add.Cancel && add.Key == "" {
 		send.Key = "none" // for checkCall
@@ -32,7 +33,7 @@ func (g *Gateway) add(
 	if why := checkCall(user, send); why != nil {
 		return wire.Reply{Error: invitation.InvalidArgument, Cause: why.Cause, Message: why.Text()}
 	}
-	var prepared *invitation.Addition
+	var prepared *protocol.Addition
 	var why invitation.Cause
 	if !add.Cancel && !add.TakeBack {
 		prepared, why = g.addition(ctx, user, device, send)

@@ -15,6 +15,7 @@ import (
 	"github.com/gobwas/ws"
 
 	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -161,7 +162,7 @@ func (a *Attachment) startReading(frame []byte) bool {
 	full := a.waiting.Len() >= config.QueueFrames || a.bytes+len(frame) > config.QueueBytes ||
 		c.g.buffered.Load()+int64(len(frame)) > config.MaxBuffered
 	if full {
-		c.finish(invitation.Ending{End: invitation.EndOverloaded, RetryAfter: config.RetryAfter},
+		c.finish(protocol.Ending{End: invitation.EndOverloaded, RetryAfter: config.RetryAfter},
 			"too many frames of this device wait to be handled; reconnect after the given time")
 		return false
 	}
@@ -289,7 +290,7 @@ func (w *transportWriter) Write(data []byte) (int, error) {
 
 // giveUp ends the attachment at the write deadline, even if Send ignores its context.
 func (w *transportWriter) giveUp() {
-	w.conn.finish(invitation.Ending{End: invitation.EndSlowReader}, "")
+	w.conn.finish(protocol.Ending{End: invitation.EndSlowReader}, "")
 	w.conn.tearDown()
 }
 

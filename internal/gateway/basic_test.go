@@ -9,6 +9,7 @@ import (
 
 	"github.com/gobwas/ws"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -53,7 +54,7 @@ func exchange(w *world, codec wire.Codec) {
 	if a := c.answer(1); a.Error != invitation.OK {
 		w.t.Errorf("got %+v", a)
 	}
-	c.send(wire.ClientFrame{Up: invitation.Up{Word: &invitation.Word{Side: invitation.Callee, Kind: invitation.WordSeen}}})
+	c.send(wire.ClientFrame{Up: protocol.Up{Word: &invitation.Word{Side: invitation.Callee, Kind: invitation.WordSeen}}})
 	number := uint64(42)
 	c.send(wire.ClientFrame{Ping: &number})
 	if pong := c.receive().Pong; pong == nil || *pong != 42 {
@@ -63,17 +64,17 @@ func exchange(w *world, codec wire.Codec) {
 	if f, err := c.frame(); err != nil || f.Header.OpCode != ws.OpPong || string(f.Payload) != "hello" {
 		w.t.Errorf("got %+v, %v", f, err)
 	}
-	w.g.Deliver(1, invitation.Down{
-		Notice: &invitation.Notice{Side: invitation.Callee, Peer: "bob", Content: "hi", Remaining: time.Second},
+	w.g.Deliver(1, protocol.Down{
+		Notice: &protocol.Notice{Side: invitation.Callee, Peer: "bob", Content: "hi", Remaining: time.Second},
 	})
 	if n := c.receive().Down.Notice; n == nil || n.Peer != "bob" || n.Content != "hi" {
 		w.t.Errorf("got %+v", n)
 	}
-	c.send(wire.ClientFrame{Up: invitation.Up{Logout: true}})
+	c.send(wire.ClientFrame{Up: protocol.Up{Logout: true}})
 	number++
 	c.send(wire.ClientFrame{Ping: &number})
 	c.receive()
-	w.g.Deliver(1, invitation.Down{Ending: &invitation.Ending{End: invitation.EndLoggedOut}})
+	w.g.Deliver(1, protocol.Down{Ending: &protocol.Ending{End: invitation.EndLoggedOut}})
 	c.checkEnd(invitation.EndLoggedOut)
 	w.wantLog("attach 1 alice/phone", "say 1 send", "say 1 word SEEN", "say 1 logout", "detach 1")
 }
@@ -125,8 +126,8 @@ func TestConnectionLost(t *testing.T) {
 
 func TestDeliverToUnknownConnection(t *testing.T) {
 	bubble(t, nil, func(w *world) {
-		w.g.Deliver(99, invitation.Down{Welcome: &invitation.Welcome{}})
-		w.g.Deliver(99, invitation.Down{Ending: &invitation.Ending{End: invitation.EndShutdown}})
+		w.g.Deliver(99, protocol.Down{Welcome: &protocol.Welcome{}})
+		w.g.Deliver(99, protocol.Down{Ending: &protocol.Ending{End: invitation.EndShutdown}})
 	})
 }
 
@@ -153,7 +154,7 @@ func TestFramesOfAllSizes(t *testing.T) {
 				if got != content {
 					t.Errorf("%s: content of %d bytes came as %d", name, n, len(got))
 				}
-				w.g.Deliver(1, invitation.Down{Notice: &invitation.Notice{
+				w.g.Deliver(1, protocol.Down{Notice: &protocol.Notice{
 					Side: invitation.Callee, Content: content, Response: content, Remaining: time.Second,
 				}})
 				if got := c.receive().Down.Notice; got == nil || got.Content != content || got.Response != content {

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -65,7 +66,7 @@ func (g *Gateway) serveBeacon(w http.ResponseWriter, r *http.Request) {
 }
 
 // readBeacon reads one JSON frame from each line: a Login that resumes, and then the device's calls.
-func readBeacon(body io.Reader) (login *wire.Login, reports []invitation.Up, err error) {
+func readBeacon(body io.Reader) (login *wire.Login, reports []protocol.Up, err error) {
 	data, err := io.ReadAll(body)
 	if err != nil {
 		return nil, nil, err
@@ -91,22 +92,22 @@ func readBeacon(body io.Reader) (login *wire.Login, reports []invitation.Up, err
 }
 
 // describesCall reports whether a frame gives a node what it needs to end a call that began on another node.
-func describesCall(up *invitation.Up) bool {
+func describesCall(up *protocol.Up) bool {
 	if c := up.Call; c != nil {
-		return c.Request == invitation.Send && c.Resumed != nil
+		return c.Request == protocol.Send && c.Resumed != nil
 	}
 	return up.Talk != nil && up.Talk.Leg != nil
 }
 
 // logOut connects a device, reports its calls and sends its Logout.
-func (g *Gateway) logOut(login invitation.Login, reports []invitation.Up) error {
+func (g *Gateway) logOut(login invitation.Login, reports []protocol.Up) error {
 	ended := make(endWaiter)
 	l, err := g.Open(login, ended)
 	if err != nil {
 		return err
 	}
 	defer l.abort()
-	for _, up := range append(reports, invitation.Up{Logout: true}) {
+	for _, up := range append(reports, protocol.Up{Logout: true}) {
 		if err := l.Say(up); errors.Is(err, invitation.EndOverloaded) { // after other errors the session is over
 			return err
 		}
@@ -121,5 +122,5 @@ func (g *Gateway) logOut(login invitation.Login, reports []invitation.Up) error 
 // endWaiter is a Receiver that is closed when its connection has ended.
 type endWaiter chan struct{}
 
-func (endWaiter) Receive(invitation.Down) {}
-func (e endWaiter) Lost(error)            { close(e) }
+func (endWaiter) Receive(protocol.Down) {}
+func (e endWaiter) Lost(error)          { close(e) }

@@ -18,6 +18,7 @@ import (
 
 	"github.com/gobwas/ws"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/sys/osproc"
 	"github.com/ringfleet/ringfleet/internal/wire"
@@ -39,14 +40,14 @@ type answering struct {
 }
 
 func (a *answering) Attach(conn uint64, _ invitation.Login) error {
-	a.g.Deliver(conn, invitation.Down{Welcome: &invitation.Welcome{Stamp: 1}})
+	a.g.Deliver(conn, protocol.Down{Welcome: &protocol.Welcome{Stamp: 1}})
 	return nil
 }
 
-func (a *answering) Say(conn uint64, _ invitation.User, _ invitation.Device, up invitation.Up) error {
+func (a *answering) Say(conn uint64, _ invitation.User, _ invitation.Device, up protocol.Up) error {
 	if up.Call != nil {
-		a.g.Deliver(conn, invitation.Down{
-			Answer: &invitation.Answer{Request: up.Call.Request, RequestID: up.Call.RequestID, ID: up.Call.ID},
+		a.g.Deliver(conn, protocol.Down{
+			Answer: &protocol.Answer{Request: up.Call.Request, RequestID: up.Call.RequestID, ID: up.Call.ID},
 		})
 	}
 	return nil
@@ -352,12 +353,12 @@ func BenchmarkLocalCall(b *testing.B) {
 	}
 	back.g = g
 	heard := 0
-	l, err := g.Open(invitation.Login{User: "alice", Device: "desk"}, hear(func(invitation.Down) { heard++ }))
+	l, err := g.Open(invitation.Login{User: "alice", Device: "desk"}, hear(func(protocol.Down) { heard++ }))
 	if err != nil {
 		b.Fatal(err)
 	}
 	call := send(1, "bob")
-	up := invitation.Up{Call: &call}
+	up := protocol.Up{Call: &call}
 	b.ReportAllocs()
 	for b.Loop() {
 		if err := l.Say(up); err != nil {

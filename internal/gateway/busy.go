@@ -4,6 +4,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -20,7 +22,7 @@ type heldBusy struct {
 
 type heldFrame struct {
 	busy     *invitation.Busy
-	received invitation.Time
+	received mono.Time
 }
 
 // forwardBusy passes a Busy frame to the backend. If the user is over the rate, the frame waits, and a later Busy frame
@@ -32,7 +34,7 @@ func (c *conn) forwardBusy(busy *invitation.Busy) {
 	if _, waits := held.byConn[c.id]; !waits {
 		wait := c.g.admission.busy.Take(time.Duration(now), c.user)
 		if wait <= 0 {
-			c.forward(invitation.Up{Busy: busy})
+			c.forward(protocol.Up{Busy: busy})
 			return
 		}
 		time.AfterFunc(wait, func() { c.g.contain("panic while handling a frame", c.releaseBusy) })
@@ -51,7 +53,7 @@ func (c *conn) releaseBusy() {
 	frame := held.byConn[c.id]
 	delete(held.byConn, c.id)
 	c.g.admission.busy.Take(time.Duration(now), c.user)
-	c.forward(invitation.Up{
+	c.forward(protocol.Up{
 		Busy: &invitation.Busy{For: max(frame.busy.For-now.Sub(frame.received), 0), Response: frame.busy.Response},
 	})
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 
 	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -204,29 +205,29 @@ func TestRefusedRequestsSayWhy(t *testing.T) {
 	bubble(t, configure, func(w *world) {
 		c := w.online("alice")
 		for i, tt := range []struct {
-			change func(*invitation.Call)
+			change func(*protocol.Call)
 			code   invitation.CallError
 			cause  invitation.Cause
 			says   string
 		}{
-			{func(c *invitation.Call) { c.Callee = "bób" }, invitation.InvalidArgument, invitation.CalleeID, "printable ASCII"},
-			{func(c *invitation.Call) { c.Callee = "alice" }, invitation.InvalidArgument, invitation.CalleeIsCaller, "caller"},
-			{func(c *invitation.Call) { c.Content = long }, invitation.InvalidArgument, invitation.ContentText, "8,192"},
-			{func(c *invitation.Call) { c.ChannelID = long }, invitation.InvalidArgument, invitation.ChannelText, "64 bytes"},
-			{func(c *invitation.Call) {
+			{func(c *protocol.Call) { c.Callee = "bób" }, invitation.InvalidArgument, invitation.CalleeID, "printable ASCII"},
+			{func(c *protocol.Call) { c.Callee = "alice" }, invitation.InvalidArgument, invitation.CalleeIsCaller, "caller"},
+			{func(c *protocol.Call) { c.Content = long }, invitation.InvalidArgument, invitation.ContentText, "8,192"},
+			{func(c *protocol.Call) { c.ChannelID = long }, invitation.InvalidArgument, invitation.ChannelText, "64 bytes"},
+			{func(c *protocol.Call) {
 				c.Timers.Expire = time.Hour
 			}, invitation.InvalidArgument, invitation.TimerRange, "10 min"},
-			{func(c *invitation.Call) { c.Key = "" }, invitation.InvalidArgument, invitation.SendKey, "key"},
-			{func(c *invitation.Call) {
-				c.Request, c.Response = invitation.Refuse, long
+			{func(c *protocol.Call) { c.Key = "" }, invitation.InvalidArgument, invitation.SendKey, "key"},
+			{func(c *protocol.Call) {
+				c.Request, c.Response = protocol.Refuse, long
 			}, invitation.InvalidArgument, invitation.ResponseText, "8,192"},
-			{func(c *invitation.Call) { c.Callee = "forbidden" }, invitation.Forbidden, "", ""},
-			{func(c *invitation.Call) { c.Callee = "blocked" }, invitation.Forbidden, "BLOCKED", "bob has blocked you"},
-			{func(c *invitation.Call) {
+			{func(c *protocol.Call) { c.Callee = "forbidden" }, invitation.Forbidden, "", ""},
+			{func(c *protocol.Call) { c.Callee = "blocked" }, invitation.Forbidden, "BLOCKED", "bob has blocked you"},
+			{func(c *protocol.Call) {
 				c.Callee = "away"
 			}, invitation.Unavailable, invitation.HookUndecided, "who may invite whom"},
-			{func(*invitation.Call) {}, invitation.OK, "", ""},
-			{func(*invitation.Call) {}, invitation.LimitExceeded, invitation.FrameRate, "this connection"},
+			{func(*protocol.Call) {}, invitation.OK, "", ""},
+			{func(*protocol.Call) {}, invitation.LimitExceeded, invitation.FrameRate, "this connection"},
 		} {
 			call := send(uint64(i+1), "bob")
 			tt.change(&call)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/gobwas/ws"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -92,9 +93,9 @@ func (c *client) send(f wire.ClientFrame) {
 	c.write(ws.NewFrame(c.op(), true, data))
 }
 
-func (c *client) call(call invitation.Call) {
+func (c *client) call(call protocol.Call) {
 	c.t.Helper()
-	c.send(wire.ClientFrame{Up: invitation.Up{Call: &call}})
+	c.send(wire.ClientFrame{Up: protocol.Up{Call: &call}})
 }
 
 // write sends a frame, masked.
@@ -155,7 +156,7 @@ func (c *client) receive() wire.ServerFrame {
 }
 
 // answer reads an answer.
-func (c *client) answer(id uint64) *invitation.Answer {
+func (c *client) answer(id uint64) *protocol.Answer {
 	c.t.Helper()
 	a := c.receive().Down.Answer
 	if a == nil || a.RequestID != id {
@@ -166,7 +167,7 @@ func (c *client) answer(id uint64) *invitation.Answer {
 
 // checkEnd reads an Ending and the close frame with the same code, answers that, and checks that the node closes the
 // socket.
-func (c *client) checkEnd(want invitation.End) *invitation.Ending {
+func (c *client) checkEnd(want invitation.End) *protocol.Ending {
 	c.t.Helper()
 	e := c.receive().Down.Ending
 	if e == nil || e.End != want {
@@ -202,11 +203,11 @@ func (c *client) drain() <-chan struct{} {
 	return done
 }
 
-func send(id uint64, callee invitation.User) invitation.Call {
-	return invitation.Call{Request: invitation.Send, RequestID: id, Key: fmt.Sprint("k", id), Callee: callee}
+func send(id uint64, callee invitation.User) protocol.Call {
+	return protocol.Call{Request: protocol.Send, RequestID: id, Key: fmt.Sprint("k", id), Callee: callee}
 }
 
 func sendFrame(id uint64, callee invitation.User) wire.ClientFrame {
 	call := send(id, callee)
-	return wire.ClientFrame{Up: invitation.Up{Call: &call}}
+	return wire.ClientFrame{Up: protocol.Up{Call: &call}}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/sys/osproc"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -28,28 +29,28 @@ type Backend interface {
 	// Say is called for each message from the device. The backend may retain the argument up and what it points to. An
 	// error that is an invitation.CallError is the answer to a request. For any other error the answer is
 	// invitation.Unavailable.
-	Say(conn uint64, user invitation.User, device invitation.Device, up invitation.Up) error
+	Say(conn uint64, user invitation.User, device invitation.Device, up protocol.Up) error
 	// Talk is like Say, for the frames of calls and messages. Say never gets such a frame.
-	Talk(conn uint64, user invitation.User, device invitation.Device, t *invitation.Talk) error
+	Talk(conn uint64, user invitation.User, device invitation.Device, t *protocol.Talk) error
 	// Detach is called when the connection has ended or was lost, also if the backend has ended it.
 	Detach(conn uint64, user invitation.User, device invitation.Device)
 	// Silent is called, maybe several times, for a connection whose pong is 10 s overdue; see [Gateway.Silence].
 	Silent(user invitation.User, device invitation.Device)
 
 	// TrySend may reject a send before the hook is asked about it. It may block.
-	TrySend(caller invitation.User, device invitation.Device, send *invitation.Call) invitation.Answer
+	TrySend(caller invitation.User, device invitation.Device, send *protocol.Call) protocol.Answer
 	// PrepareAdd returns what the invitation of a send with Adds has to carry, or why there can be no such invitation. It
 	// may block until ctx is done.
 	PrepareAdd(
-		ctx context.Context, user invitation.User, device invitation.Device, send *invitation.Call,
-	) (*invitation.Addition, invitation.Cause)
+		ctx context.Context, user invitation.User, device invitation.Device, send *protocol.Call,
+	) (*protocol.Addition, invitation.Cause)
 	// Add returns the state of the add's invitation, which is nil if a cancel has found none. prepared and why are the
 	// results of PrepareAdd, and apply only if the invitation is new. Add may block until ctx is done. Its error wraps an
 	// invitation.CallError, and may wrap a Refusal and have a method RetryAfter.
 	Add(
-		ctx context.Context, user invitation.User, device invitation.Device, add *invitation.Add,
-		prepared *invitation.Addition, why invitation.Cause,
-	) (*invitation.Notice, error)
+		ctx context.Context, user invitation.User, device invitation.Device, add *protocol.Add,
+		prepared *protocol.Addition, why invitation.Cause,
+	) (*protocol.Notice, error)
 
 	// SessionEnded reports whether the back end has ended a session. It may block until ctx is done.
 	SessionEnded(ctx context.Context, user invitation.User, session string) (bool, error)

@@ -13,6 +13,8 @@ import (
 
 	"github.com/gobwas/ws"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/internal/sys/ratelimit"
 	"github.com/ringfleet/ringfleet/internal/sys/timingwheel"
 	"github.com/ringfleet/ringfleet/internal/wire"
@@ -45,17 +47,17 @@ type conn struct {
 	discarded   int32 // bytes received after the connection began to close
 	inBuffered  int32 // bytes of partial that are counted in Gateway.buffered
 	frames      ratelimit.Bucket
-	partial     *partialMessage  // nil while no frame has begun
-	heldAck     *invitation.Talk // nil between two reads
-	credentials *credentials     // nil once logged in
+	partial     *partialMessage // nil while no frame has begun
+	heldAck     *protocol.Talk  // nil between two reads
+	credentials *credentials    // nil once logged in
 
 	user   invitation.User // set before the backend knows of the connection, then constant
 	device invitation.Device
 	limits *invitation.Limits // nil: the user has none of their own; the login sets it under mu
-	opened invitation.Time
+	opened mono.Time
 	addr   netip.Addr
 
-	lastFrameAt atomic.Int64 // when the last complete frame was received, an invitation.Time
+	lastFrameAt atomic.Int64 // when the last complete frame was received, an mono.Time
 
 	backend struct { // serializes the calls to the Backend; lock it before mu
 		sync.Mutex
@@ -85,16 +87,16 @@ type conn struct {
 	welcomed      bool           // a Welcome was queued
 	heartbeat     bool           // the client has asked for heartbeat frames
 
-	deadline invitation.Time // the close timeout, or else the write timeout while the socket is full
-	lastPing invitation.Time // when the node sent the last ping or pong
-	token    *tokenExpiry    // nil: it does not expire
+	deadline mono.Time    // the close timeout, or else the write timeout while the socket is full
+	lastPing mono.Time    // when the node sent the last ping or pong
+	token    *tokenExpiry // nil: it does not expire
 
 	nextQueued *conn // guarded by the flusher
 	timer      timingwheel.Timer[conn]
 }
 
 // deliver queues a frame. Any goroutine may call it; it does not block.
-func (c *conn) deliver(down invitation.Down) {
+func (c *conn) deliver(down protocol.Down) {
 	if down.Ending != nil {
 		c.finish(*down.Ending, "")
 		return
@@ -136,10 +138,10 @@ func (c *conn) send(f wire.ServerFrame) {
 	if err != nil {
 		c.g.sampledLog.Log(slog.LevelError, "encode", "cannot encode a frame", slog.Uint64("conn", c.id),
 			slog.Any("error", err))
-		c.finish(invitation.Ending{End: invitation.EndInternal}, "")
+		c.finish(protocol.Ending{End: invitation.EndInternal}, "")
 	}
 	if slow {
-		c.finish(invitation.Ending{End: invitation.EndSlowReader}, "")
+		c.finish(protocol.Ending{End: invitation.EndSlowReader}, "")
 	}
 }
 
@@ -235,7 +237,7 @@ func (c *conn) queueLocked() {
 // finish closes the connection with an Ending frame and a close frame. Only the first call has an effect. text is the
 // message for people; if it is "", the message comes from e.Refusal or from the table of close codes. Any goroutine may
 // call finish; it does not block, and a flusher calls Detach.
-func (c *conn) finish(e invitation.Ending, text string) {
+func (c *conn) finish(e protocol.Ending, text string) {
 	e.Refusal = endRefusal(e, text)
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -246,7 +248,7 @@ func (c *conn) finish(e invitation.Ending, text string) {
 		c.out.b, c.out.frames = c.out.b[:0], 0 // the client is not reading; it may still read the close code
 	}
 	c.end = e.End
-	f := wire.ServerFrame{Down: invitation.Down{Ending: &e}}
+	f := wire.ServerFrame{Down: protocol.Down{Ending: &e}}
 	if err := c.appendFrame(f); err != nil {
 		c.g.sampledLog.Log(slog.LevelError, "encode", "cannot encode an ending", slog.Uint64("conn", c.id),
 			slog.Any("error", err))
@@ -256,7 +258,7 @@ func (c *conn) finish(e invitation.Ending, text string) {
 
 // endRefusal returns the [invitation.Refusal] that is sent with a disconnect. Its message is the name of the close
 // code, followed by text if text is not empty.
-func endRefusal(e invitation.Ending, text string) *invitation.Refusal {
+func endRefusal(e protocol.Ending, text string) *invitation.Refusal {
 	r := invitation.Refusal{Message: text}
 	if e.Refusal != nil {
 		r = invitation.Refusal{Cause: e.Refusal.Cause, Message: cmp.Or(text, e.Refusal.Text())}
@@ -379,7 +381,7 @@ func (c *conn) recoverPanic() {
 		c.g.sampledLog.Log(slog.LevelError, "panic", "panic while handling a frame", slog.Uint64("conn", c.id),
 			slog.Any("panic", fault), slog.String("stack", string(debug.Stack())))
 		c.discarding = true
-		c.finish(invitation.Ending{End: invitation.EndInternal}, "")
+		c.finish(protocol.Ending{End: invitation.EndInternal}, "")
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/gobwas/ws"
 	"google.golang.org/protobuf/encoding/protowire"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -31,21 +32,21 @@ func (c *client) checkAlive() {
 func TestInvalidCalls(t *testing.T) {
 	bubble(t, nil, func(w *world) {
 		c := w.online("alice")
-		for name, spoil := range map[string]func(*invitation.Call){
-			"content of 8,193 bytes": func(c *invitation.Call) { c.Content = strings.Repeat("x", 8193) },
-			"channel id of 65 bytes": func(c *invitation.Call) { c.ChannelID = strings.Repeat("x", 65) },
-			"no callee":              func(c *invitation.Call) { c.Callee = "" },
-			"callee with a tab":      func(c *invitation.Call) { c.Callee = "a\tb" },
-			"callee of 256 bytes":    func(c *invitation.Call) { c.Callee = invitation.User(strings.Repeat("x", 256)) },
-			"oneself":                func(c *invitation.Call) { c.Callee = "alice" },
-			"no key":                 func(c *invitation.Call) { c.Key = "" },
-			"key of 65 bytes":        func(c *invitation.Call) { c.Key = strings.Repeat("x", 65) },
-			"expire of 11 min":       func(c *invitation.Call) { c.Timers.Expire = 11 * time.Minute },
-			"response of 8,193 bytes": func(c *invitation.Call) {
-				c.Request, c.Response = invitation.Accept, strings.Repeat("x", 8193)
+		for name, spoil := range map[string]func(*protocol.Call){
+			"content of 8,193 bytes": func(c *protocol.Call) { c.Content = strings.Repeat("x", 8193) },
+			"channel id of 65 bytes": func(c *protocol.Call) { c.ChannelID = strings.Repeat("x", 65) },
+			"no callee":              func(c *protocol.Call) { c.Callee = "" },
+			"callee with a tab":      func(c *protocol.Call) { c.Callee = "a\tb" },
+			"callee of 256 bytes":    func(c *protocol.Call) { c.Callee = invitation.User(strings.Repeat("x", 256)) },
+			"oneself":                func(c *protocol.Call) { c.Callee = "alice" },
+			"no key":                 func(c *protocol.Call) { c.Key = "" },
+			"key of 65 bytes":        func(c *protocol.Call) { c.Key = strings.Repeat("x", 65) },
+			"expire of 11 min":       func(c *protocol.Call) { c.Timers.Expire = 11 * time.Minute },
+			"response of 8,193 bytes": func(c *protocol.Call) {
+				c.Request, c.Response = protocol.Accept, strings.Repeat("x", 8193)
 			},
-			"response of 8,193 bytes.": func(c *invitation.Call) {
-				c.Request, c.Response = invitation.Refuse, strings.Repeat("x", 8193)
+			"response of 8,193 bytes.": func(c *protocol.Call) {
+				c.Request, c.Response = protocol.Refuse, strings.Repeat("x", 8193)
 			},
 		} {
 			call := send(9, "bob")

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -12,31 +13,31 @@ import (
 // Plain has the methods of a [Backend] that is alone, is always ready, and knows neither calls nor sessions.
 type Plain struct{}
 
-func (Plain) Talk(uint64, invitation.User, invitation.Device, *invitation.Talk) error { return nil }
-func (Plain) Silent(invitation.User, invitation.Device)                               {}
-func (Plain) Ready() error                                                            { return nil }
-func (Plain) Delay(invitation.User) time.Duration                                     { return 0 }
-func (Plain) Nodes() int                                                              { return 1 }
-func (Plain) SessionEnded(context.Context, invitation.User, string) (bool, error)     { return false, nil }
-func (Plain) SessionOf(context.Context, invitation.User, invitation.Device) string    { return "" }
+func (Plain) Talk(uint64, invitation.User, invitation.Device, *protocol.Talk) error { return nil }
+func (Plain) Silent(invitation.User, invitation.Device)                             {}
+func (Plain) Ready() error                                                          { return nil }
+func (Plain) Delay(invitation.User) time.Duration                                   { return 0 }
+func (Plain) Nodes() int                                                            { return 1 }
+func (Plain) SessionEnded(context.Context, invitation.User, string) (bool, error)   { return false, nil }
+func (Plain) SessionOf(context.Context, invitation.User, invitation.Device) string  { return "" }
 
 func (Plain) SignOut(context.Context, uint64, invitation.User, invitation.Device, string) error {
 	return errors.ErrUnsupported
 }
 
-func (Plain) TrySend(invitation.User, invitation.Device, *invitation.Call) invitation.Answer {
-	return invitation.Answer{}
+func (Plain) TrySend(invitation.User, invitation.Device, *protocol.Call) protocol.Answer {
+	return protocol.Answer{}
 }
 
 func (Plain) PrepareAdd(
-	context.Context, invitation.User, invitation.Device, *invitation.Call,
-) (*invitation.Addition, invitation.Cause) {
+	context.Context, invitation.User, invitation.Device, *protocol.Call,
+) (*protocol.Addition, invitation.Cause) {
 	return nil, invitation.GroupsUnsupported
 }
 
 func (Plain) Add(
-	context.Context, invitation.User, invitation.Device, *invitation.Add, *invitation.Addition, invitation.Cause,
-) (*invitation.Notice, error) {
+	context.Context, invitation.User, invitation.Device, *protocol.Add, *protocol.Addition, invitation.Cause,
+) (*protocol.Notice, error) {
 	return nil, invitation.Unavailable
 }
 

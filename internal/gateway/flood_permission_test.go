@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/outbound/permission"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -46,12 +47,12 @@ func TestFloodGetsNoPermission(t *testing.T) {
 	}{{600 * time.Millisecond, 0}, {time.Hour, callers * each}, {600 * time.Millisecond, 0}} {
 		backEnd.delay.Store(int64(step.delay))
 		bubble(t, configure, func(w *world) {
-			var answers []func() *invitation.Answer
+			var answers []func() *protocol.Answer
 			for i := range callers {
 				c := w.online(invitation.User(fmt.Sprint("eve", i)))
 				for id := range uint64(each) {
 					c.call(send(id+1, "bob"))
-					answers = append(answers, func() *invitation.Answer { return c.receive().Down.Answer })
+					answers = append(answers, func() *protocol.Answer { return c.receive().Down.Answer })
 				}
 				synctest.Wait()
 				time.Sleep(time.Millisecond) // so that the questions have different deadlines

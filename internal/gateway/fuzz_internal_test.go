@@ -11,6 +11,7 @@ import (
 	"github.com/gobwas/ws"
 
 	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -27,7 +28,7 @@ func (r *recorder) Attach(_ uint64, l invitation.Login) error {
 	return nil
 }
 
-func (r *recorder) Say(_ uint64, _ invitation.User, _ invitation.Device, up invitation.Up) error {
+func (r *recorder) Say(_ uint64, _ invitation.User, _ invitation.Device, up protocol.Up) error {
 	switch {
 	case up.Call != nil:
 		r.log = append(r.log, fmt.Sprintf("%+v", *up.Call))
@@ -119,10 +120,10 @@ func FuzzFrames(f *testing.F) {
 		Login: &wire.Login{Login: invitation.Login{User: "alice", Device: "phone"}, MinVersion: 1, MaxVersion: 1},
 	}
 	call := wire.ClientFrame{
-		Up: invitation.Up{Call: &invitation.Call{Request: invitation.Send, RequestID: 1, Key: "k", Callee: "bob"}},
+		Up: protocol.Up{Call: &protocol.Call{Request: protocol.Send, RequestID: 1, Key: "k", Callee: "bob"}},
 	}
-	word := wire.ClientFrame{Up: invitation.Up{Word: &invitation.Word{Side: invitation.Callee, Kind: invitation.WordSeen}}}
-	logout := wire.ClientFrame{Up: invitation.Up{Logout: true}}
+	word := wire.ClientFrame{Up: protocol.Up{Word: &invitation.Word{Side: invitation.Callee, Kind: invitation.WordSeen}}}
+	logout := wire.ClientFrame{Up: protocol.Up{Logout: true}}
 	for _, codec := range []wire.Codec{wire.Binary, wire.JSON} {
 		f.Add(codec.Text(), frames(codec, login, call, word, logout), []byte{3})
 		f.Add(codec.Text(), frames(codec, call), []byte{0})

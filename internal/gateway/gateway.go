@@ -11,8 +11,10 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/gateway/visibility"
 	"github.com/ringfleet/ringfleet/internal/sys/logsample"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/internal/sys/ratelimit"
 	"github.com/ringfleet/ringfleet/internal/sys/timingwheel"
 	"github.com/ringfleet/ringfleet/internal/wire"
@@ -114,7 +116,7 @@ func New(config Config, backend Backend) (*Gateway, error) {
 }
 
 // now returns the time since [Gateway.started].
-func (g *Gateway) now() invitation.Time { return invitation.Time(time.Since(g.started)) }
+func (g *Gateway) now() mono.Time { return mono.Time(time.Since(g.started)) }
 
 func (g *Gateway) flusher(id uint64) *flusher { return &g.flushers[id%uint64(len(g.flushers))] }
 
@@ -124,7 +126,7 @@ func (g *Gateway) flusher(id uint64) *flusher { return &g.flushers[id%uint64(len
 //
 // It reports whether there is such a connection. If there is none, the gateway has called Detach for it, or the node
 // has restarted since. For a connection that is about to end, Detach follows.
-func (g *Gateway) Deliver(conn uint64, down invitation.Down) bool {
+func (g *Gateway) Deliver(conn uint64, down protocol.Down) bool {
 	c := g.conns.get(conn)
 	if c == nil {
 		return false
@@ -209,7 +211,7 @@ func (c *conn) welcomeInfo() *wire.Info {
 }
 
 // startConn serves an upgraded socket. first is the input that followed the HTTP request.
-func (g *Gateway) startConn(nc net.Conn, opened invitation.Time, first []byte, codec wire.Codec, hello credentials) {
+func (g *Gateway) startConn(nc net.Conn, opened mono.Time, first []byte, codec wire.Codec, hello credentials) {
 	c := g.newConn(opened, codec, hello)
 	c.reading = true
 	c.adopt(nc)
@@ -226,7 +228,7 @@ func (g *Gateway) startConn(nc net.Conn, opened invitation.Time, first []byte, c
 }
 
 // newConn returns a connection without a socket.
-func (g *Gateway) newConn(opened invitation.Time, codec wire.Codec, hello credentials) *conn {
+func (g *Gateway) newConn(opened mono.Time, codec wire.Codec, hello credentials) *conn {
 	c := &conn{
 		g: g, id: g.lastID.Add(1), fd: -1, codec: codec, credentials: &hello, addr: hello.Address,
 		opened: opened, pending: true,

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -17,9 +18,9 @@ const (
 
 // prepareAdd replaces what a device says in the Adds of its send with what the backend knows. Its Error is OK if the
 // send may go on. The API's sends are already prepared.
-func (g *Gateway) prepareAdd(user invitation.User, device invitation.Device, up *invitation.Up) invitation.Answer {
+func (g *Gateway) prepareAdd(user invitation.User, device invitation.Device, up *protocol.Up) protocol.Answer {
 	if up.Call.Adds == nil || device == invitation.Agent && up.Call.Adds.Roster != nil {
-		return invitation.Answer{}
+		return protocol.Answer{}
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), g.config.HookTimeout)
 	defer cancel()
@@ -27,18 +28,18 @@ func (g *Gateway) prepareAdd(user invitation.User, device invitation.Device, up 
 	if why == "" {
 		up.Call = new(*up.Call) // an in-process client still uses the original
 		up.Call.Adds = a
-		return invitation.Answer{}
+		return protocol.Answer{}
 	}
 	if code := why.CallError(); code != invitation.Unavailable {
-		return invitation.Answer{Error: code, Refusal: why.Refusal()}
+		return protocol.Answer{Error: code, Refusal: why.Refusal()}
 	}
-	return invitation.Answer{Error: invitation.Unavailable, Refusal: why.Refusal(), RetryAfter: addTries * addAgain}
+	return protocol.Answer{Error: invitation.Unavailable, Refusal: why.Refusal(), RetryAfter: addTries * addAgain}
 }
 
 // addition calls the backend's PrepareAdd, and repeats that while the node has not heard from the other members.
 func (g *Gateway) addition(
-	ctx context.Context, user invitation.User, device invitation.Device, send *invitation.Call,
-) (*invitation.Addition, invitation.Cause) {
+	ctx context.Context, user invitation.User, device invitation.Device, send *protocol.Call,
+) (*protocol.Addition, invitation.Cause) {
 	a, why := g.backend.PrepareAdd(ctx, user, device, send)
 	for tries := 1; why == invitation.NodeRecovering && tries < addTries; tries++ {
 		time.Sleep(addAgain)
@@ -55,7 +56,7 @@ type addQueues struct {
 }
 
 // inTurn returns a function that calls handle after the connection's earlier adds. That function must be called.
-func (q *addQueues) inTurn(conn uint64, send *invitation.Call, handle func()) func() {
+func (q *addQueues) inTurn(conn uint64, send *protocol.Call, handle func()) func() {
 	if send.Adds == nil {
 		return handle
 	}

@@ -6,6 +6,8 @@ import (
 
 	"github.com/gobwas/ws"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -14,7 +16,7 @@ import (
 // the reader calls it outside the poller.
 
 // handle handles a complete WebSocket frame.
-func (c *conn) handle(h ws.Header, payload []byte, now invitation.Time) func() {
+func (c *conn) handle(h ws.Header, payload []byte, now mono.Time) func() {
 	switch {
 	case h.OpCode == ws.OpClose:
 		c.releaseAck()
@@ -54,7 +56,7 @@ func (c *conn) ended() bool {
 }
 
 // pong answers a WebSocket ping.
-func (c *conn) pong(payload []byte, now invitation.Time) {
+func (c *conn) pong(payload []byte, now mono.Time) {
 	c.mu.Lock()
 	if !c.heartbeat { // a page does not see pongs, so it still needs the heartbeat
 		c.lastPing = now
@@ -70,7 +72,7 @@ func (c *conn) pong(payload []byte, now invitation.Time) {
 	slow := c.out != nil && c.queueFullLocked()
 	c.mu.Unlock()
 	if slow {
-		c.finish(invitation.Ending{End: invitation.EndSlowReader}, "")
+		c.finish(protocol.Ending{End: invitation.EndSlowReader}, "")
 	}
 }
 
@@ -95,7 +97,7 @@ func (c *conn) assemble(h ws.Header, payload []byte) (message []byte, whole bool
 }
 
 // handleMessage handles a message of the protocol.
-func (c *conn) handleMessage(data []byte, now invitation.Time) func() {
+func (c *conn) handleMessage(data []byte, now mono.Time) func() {
 	f, err := wire.DecodeUp(c.codec, data)
 	if !isAck(f.Up.Talk) {
 		c.releaseAck()
@@ -136,32 +138,32 @@ func (c *conn) handleMessage(data []byte, now invitation.Time) func() {
 
 // badFrame closes the connection for a WebSocket message that is not valid in the protocol.
 func (c *conn) badFrame(why string) {
-	c.finish(invitation.Ending{End: invitation.EndBadFrame}, "BAD_FRAME: "+why)
+	c.finish(protocol.Ending{End: invitation.EndBadFrame}, "BAD_FRAME: "+why)
 }
 
 // beforeLogin answers a message that the device has sent before its login.
-func (c *conn) beforeLogin(up invitation.Up) {
+func (c *conn) beforeLogin(up protocol.Up) {
 	switch {
 	case up.Logout:
-		c.finish(invitation.Ending{End: invitation.EndLoggedOut}, "")
+		c.finish(protocol.Ending{End: invitation.EndLoggedOut}, "")
 	case up.Talk != nil:
 		c.badFrame("a leg or a message before the login")
 	case up.Call == nil:
 		c.badFrame("a report before the login")
-	case up.Call.Request == invitation.Send:
+	case up.Call.Request == protocol.Send:
 		// The contract has no call error for a Send before the login. Instead the invitation begins, and ends as a failure.
-		c.answer(up.Call, invitation.Answer{Notice: &invitation.Notice{
+		c.answer(up.Call, protocol.Answer{Notice: &protocol.Notice{
 			Side: invitation.Caller, Peer: up.Call.Callee,
 			Local: invitation.LocalFailure, Code: uint8(invitation.LocalNotLoggedIn), Settled: true,
 		}})
 	default:
-		c.answer(up.Call, invitation.Answer{Error: invitation.NotFound})
+		c.answer(up.Call, protocol.Answer{Error: invitation.NotFound})
 	}
 }
 
 // handleUp handles a message that the device has sent after its login. over is the time by which the message exceeds
 // the rate limit. Reports and accepts pass even then, because the other side of a call waits for them.
-func (c *conn) handleUp(up invitation.Up, over time.Duration) func() {
+func (c *conn) handleUp(up protocol.Up, over time.Duration) func() {
 	if up.Busy != nil {
 		c.forwardBusy(up.Busy)
 		return nil
@@ -175,14 +177,14 @@ func (c *conn) handleUp(up invitation.Up, over time.Duration) func() {
 		c.forward(up)
 		return nil
 	}
-	if over > 0 && call.Request != invitation.Accept {
-		c.answer(call, invitation.Answer{
+	if over > 0 && call.Request != protocol.Accept {
+		c.answer(call, protocol.Answer{
 			Error: invitation.LimitExceeded, RetryAfter: over, Refusal: invitation.FrameRate.Refusal(),
 		})
 		return nil
 	}
 	if why := checkCall(c.user, call); why != nil {
-		c.answer(call, invitation.Answer{Error: invitation.InvalidArgument, Refusal: why})
+		c.answer(call, protocol.Answer{Error: invitation.InvalidArgument, Refusal: why})
 		return nil
 	}
 	if c.g.Busy(call) {
@@ -202,7 +204,7 @@ const maxPendingHooks = 32
 
 // checkPermission calls MayInvite for a Send, in its own goroutine. If too many Sends are already waiting, it starts no
 // goroutine, and returns the check as a function for the reader to call.
-func (c *conn) checkPermission(up invitation.Up) func() {
+func (c *conn) checkPermission(up protocol.Up) func() {
 	judge := c.g.adds.inTurn(c.id, up.Call, func() {
 		if a := c.g.maySend(c.user, c.device, c.session(), &up); a.Error != invitation.OK {
 			c.answer(up.Call, a)
@@ -222,7 +224,7 @@ func (c *conn) checkPermission(up invitation.Up) func() {
 }
 
 // forward passes a message to the backend.
-func (c *conn) forward(up invitation.Up) {
+func (c *conn) forward(up protocol.Up) {
 	err := c.callSay(up)
 	if err == nil {
 		return
@@ -232,11 +234,11 @@ func (c *conn) forward(up invitation.Up) {
 	case up.Call != nil:
 		c.answer(up.Call, c.g.unavailable(err))
 	case up.Logout:
-		c.finish(invitation.Ending{End: invitation.EndOverloaded, RetryAfter: c.g.config.RetryAfter}, "")
+		c.finish(protocol.Ending{End: invitation.EndOverloaded, RetryAfter: c.g.config.RetryAfter}, "")
 	} // a lost report is repeated with the next view
 }
 
-func (c *conn) callSay(up invitation.Up) error {
+func (c *conn) callSay(up protocol.Up) error {
 	c.backend.Lock()
 	defer c.backend.Unlock()
 	if c.backend.detached {
@@ -246,7 +248,7 @@ func (c *conn) callSay(up invitation.Up) error {
 }
 
 // answer answers a request without involving the backend.
-func (c *conn) answer(call *invitation.Call, a invitation.Answer) {
+func (c *conn) answer(call *protocol.Call, a protocol.Answer) {
 	a.Request, a.RequestID = call.Request, call.RequestID
-	c.send(wire.ServerFrame{Down: invitation.Down{Answer: &a}, Time: c.g.config.WallClock()})
+	c.send(wire.ServerFrame{Down: protocol.Down{Answer: &a}, Time: c.g.config.WallClock()})
 }

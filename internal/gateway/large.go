@@ -6,6 +6,8 @@ import (
 
 	"github.com/gobwas/ws"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -28,7 +30,7 @@ type large struct {
 }
 
 // beginLarge handles the header of a frame that makes its message too large, or that continues such a message.
-func (c *conn) beginLarge(h ws.Header, now invitation.Time) {
+func (c *conn) beginLarge(h ws.Header, now mono.Time) {
 	if c.partial == nil {
 		c.partial = new(partialMessage)
 	}
@@ -54,7 +56,7 @@ func (c *conn) beginLarge(h ws.Header, now invitation.Time) {
 }
 
 // countLarge counts a part of a large message as a frame, and reports whether the connection stays open.
-func (c *conn) countLarge(now invitation.Time) (ok bool) {
+func (c *conn) countLarge(now mono.Time) (ok bool) {
 	l := c.partial.large
 	l.part = 0
 	l.over, ok = c.countFrame(now)
@@ -64,7 +66,7 @@ func (c *conn) countLarge(now invitation.Time) (ok bool) {
 
 // readLarge reads a part of a large message, and returns its length. The rate limit and the idle timeout count each
 // fragment, and each MaxFrame bytes of it, as a frame.
-func (c *conn) readLarge(data []byte, now invitation.Time) int {
+func (c *conn) readLarge(data []byte, now mono.Time) int {
 	l := c.partial.large
 	n := int(min(int64(len(data)), l.left, int64(c.g.config.MaxFrame-l.part)))
 	ws.Cipher(data[:n], l.mask, l.read)
@@ -90,7 +92,7 @@ func (c *conn) readLarge(data []byte, now invitation.Time) int {
 }
 
 // endLarge answers the request of a large message that is complete.
-func (c *conn) endLarge(now invitation.Time) {
+func (c *conn) endLarge(now mono.Time) {
 	l := c.partial.large
 	c.partial.large, c.partial.op = nil, 0
 	c.g.stats.framesIn.Add(1)
@@ -102,10 +104,10 @@ func (c *conn) endLarge(now invitation.Time) {
 	case f.Request != nil:
 		c.request(f.Request, l.over, true)
 	case l.over > 0:
-		c.answer(f.Up.Call, invitation.Answer{Error: invitation.LimitExceeded, RetryAfter: l.over})
+		c.answer(f.Up.Call, protocol.Answer{Error: invitation.LimitExceeded, RetryAfter: l.over})
 	default:
 		c.g.timing.begin(c.id, f.Up.Call.RequestID, now)
-		c.answer(f.Up.Call, invitation.Answer{Error: invitation.InvalidArgument, Refusal: &invitation.Refusal{
+		c.answer(f.Up.Call, protocol.Answer{Error: invitation.InvalidArgument, Refusal: &invitation.Refusal{
 			Message: c.g.tooLarge(),
 		}})
 	}

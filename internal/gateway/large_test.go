@@ -8,6 +8,7 @@ import (
 
 	"github.com/gobwas/ws"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -18,7 +19,7 @@ import (
 func largeSend(t *testing.T, size int) []byte {
 	call := send(3, "bob")
 	call.Content = strings.Repeat("x", size)
-	data, err := wire.EncodeUp(nil, wire.Binary, wire.ClientFrame{Up: invitation.Up{Call: &call}})
+	data, err := wire.EncodeUp(nil, wire.Binary, wire.ClientFrame{Up: protocol.Up{Call: &call}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,7 +72,7 @@ func TestLargeFrameOverASlowLine(t *testing.T) {
 	bubble(t, nil, func(w *world) {
 		c := w.online("alice")
 		data := largeSend(t, 1<<20)
-		answers := make(chan *invitation.Answer)
+		answers := make(chan *protocol.Answer)
 		go func() {
 			defer close(answers)
 			for {

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/internal/sys/ratelimit"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -86,7 +87,7 @@ func (a *admission) leave(from netip.Addr, pending bool) {
 
 // countLogin counts a login. If there are too many, it returns how long to wait, and which limit was exceeded. Rejected
 // logins do not count, so that a client that waits and retries succeeds.
-func (a *admission) countLogin(now invitation.Time, from netip.Addr) (time.Duration, invitation.Cause) {
+func (a *admission) countLogin(now mono.Time, from netip.Addr) (time.Duration, invitation.Cause) {
 	if from.IsValid() {
 		if wait := a.addresses.Take(time.Duration(now), addressKey(from)); wait > 0 {
 			return wait, invitation.AddressLoginRate
@@ -96,12 +97,12 @@ func (a *admission) countLogin(now invitation.Time, from netip.Addr) (time.Durat
 }
 
 // countUserLogin counts a login of an authenticated user, and returns how long to wait if there are too many.
-func (a *admission) countUserLogin(now invitation.Time, user invitation.User) time.Duration {
+func (a *admission) countUserLogin(now mono.Time, user invitation.User) time.Duration {
 	return a.users.Take(time.Duration(now), user)
 }
 
 // countQuery counts a query for presence or missed calls, and returns how long to wait if there are too many.
-func (a *admission) countQuery(now invitation.Time, user invitation.User) time.Duration {
+func (a *admission) countQuery(now mono.Time, user invitation.User) time.Duration {
 	return a.queries.Take(time.Duration(now), user)
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/gobwas/ws"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -61,7 +62,7 @@ func TestReportsAreNotRefused(t *testing.T) {
 		time.Sleep(time.Second)
 		for range 2 {
 			c.send(wire.ClientFrame{
-				Up: invitation.Up{Word: &invitation.Word{Side: invitation.Callee, Kind: invitation.WordSeen}},
+				Up: protocol.Up{Word: &invitation.Word{Side: invitation.Callee, Kind: invitation.WordSeen}},
 			})
 		}
 		synctest.Wait()
@@ -244,8 +245,8 @@ func TestMayInvite(t *testing.T) {
 			c.call(send(uint64(i+1), callee))
 		}
 		synctest.Wait()
-		c.call(invitation.Call{Request: invitation.Query, RequestID: 9})
-		answers := map[uint64]*invitation.Answer{} // in the order in which they are decided
+		c.call(protocol.Call{Request: protocol.Query, RequestID: 9})
+		answers := map[uint64]*protocol.Answer{} // in the order in which they are decided
 		for range 6 {
 			a := c.receive().Down.Answer
 			if a == nil {
@@ -325,7 +326,7 @@ func TestBackendErrors(t *testing.T) {
 			{invitation.NotFound, invitation.NotFound},
 		} {
 			w.backend.fail(nil, tt.err)
-			c.call(invitation.Call{Request: invitation.Query, RequestID: 1})
+			c.call(protocol.Call{Request: protocol.Query, RequestID: 1})
 			a := c.answer(1)
 			if a.Error != tt.want || (a.RetryAfter > 0) != (tt.want != invitation.NotFound) {
 				t.Errorf("%v: got %s, retry after %v", tt.err, a.Error, a.RetryAfter)
@@ -333,10 +334,10 @@ func TestBackendErrors(t *testing.T) {
 		}
 		w.backend.fail(nil, errors.New("full"))
 		c.send(wire.ClientFrame{
-			Up: invitation.Up{Word: &invitation.Word{Side: invitation.Callee, Kind: invitation.WordSeen}},
+			Up: protocol.Up{Word: &invitation.Word{Side: invitation.Callee, Kind: invitation.WordSeen}},
 		})
 		c.checkAlive()
-		c.send(wire.ClientFrame{Up: invitation.Up{Logout: true}})
+		c.send(wire.ClientFrame{Up: protocol.Up{Logout: true}})
 		if e := c.checkEnd(invitation.EndOverloaded); e.RetryAfter != time.Second {
 			t.Errorf("retry after %v", e.RetryAfter)
 		}

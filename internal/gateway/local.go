@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/sys/ratelimit"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -38,7 +39,7 @@ const maxLocalHooks = 1024
 type Receiver interface {
 	// Receive is called for each message to the device. An Ending is the last one. A call that has begun before Close may
 	// still continue after Close returns.
-	Receive(down invitation.Down)
+	Receive(down protocol.Down)
 	// Lost is called when the connection has ended, after the Ending with the reason.
 	Lost(err error)
 }
@@ -78,7 +79,7 @@ func (g *Gateway) Open(login invitation.Login, receiver Receiver) (*Local, error
 	}
 	if g.draining.Load() { // Shutdown may have begun before it could see l
 		ending := g.shutdownEnding()
-		go l.deliver(invitation.Down{Ending: &ending})
+		go l.deliver(protocol.Down{Ending: &ending})
 	}
 	return l, nil
 }
@@ -104,7 +105,7 @@ func (g *Gateway) enterLocal() invitation.End {
 // the invitation.End of a connection that has ended, net.ErrClosed after Close, or EndOverloaded for a Logout that the
 // device has to repeat. Say does not block, because a Send that waits for Config.MayInvite gets a goroutine. The caller
 // must not use the argument up afterwards.
-func (l *Local) Say(up invitation.Up) error {
+func (l *Local) Say(up protocol.Up) error {
 	if err := l.err(); err != nil {
 		return err
 	}
@@ -123,7 +124,7 @@ func (l *Local) Say(up invitation.Up) error {
 }
 
 // sendAfterHook handles a Send on its own goroutine, because Config.MayInvite may block. A panic closes the connection.
-func (l *Local) sendAfterHook(up invitation.Up) {
+func (l *Local) sendAfterHook(up protocol.Up) {
 	if l.hooks.Add(1) > maxLocalHooks {
 		l.hooks.Add(-1)
 		l.answer(up.Call, l.g.unavailable(nil))
@@ -139,7 +140,7 @@ func (l *Local) sendAfterHook(up invitation.Up) {
 		defer l.hooks.Add(-1)
 		defer l.g.agentSends.Delete(agentSend{l.id, up.Call.RequestID})
 		if !l.g.contain("panic while handling a frame", send) {
-			l.deliver(invitation.Down{Ending: &invitation.Ending{End: invitation.EndInternal}})
+			l.deliver(protocol.Down{Ending: &protocol.Ending{End: invitation.EndInternal}})
 		}
 	}()
 }
@@ -150,7 +151,7 @@ type agentSend struct{ conn, request uint64 }
 // repeatsQuestion reports whether an earlier transmission of the agent's Send still waits for the hook, and otherwise
 // notes the Send. The agent may give up at the first rejection. If the hook then allowed a repetition, the invitation
 // would end at once, and its key could not be used for a retry.
-func (l *Local) repeatsQuestion(send *invitation.Call) bool {
+func (l *Local) repeatsQuestion(send *protocol.Call) bool {
 	if l.device != invitation.Agent {
 		return false
 	}
@@ -158,7 +159,7 @@ func (l *Local) repeatsQuestion(send *invitation.Call) bool {
 	return waits
 }
 
-func (l *Local) send(up invitation.Up) error {
+func (l *Local) send(up protocol.Up) error {
 	if call := up.Call; call != nil {
 		if a := l.check(&up); a.Error != invitation.OK {
 			l.answer(call, a)
@@ -172,7 +173,7 @@ func (l *Local) send(up invitation.Up) error {
 }
 
 // rejected handles a message that the backend has rejected.
-func (l *Local) rejected(up invitation.Up, cause error) error {
+func (l *Local) rejected(up protocol.Up, cause error) error {
 	l.g.stats.unavailable.Add(1)
 	switch {
 	case up.Call != nil:
@@ -184,29 +185,29 @@ func (l *Local) rejected(up invitation.Up, cause error) error {
 }
 
 // check returns the gateway's answer to a request. Its Error is OK if the request may be passed to the backend.
-func (l *Local) check(up *invitation.Up) invitation.Answer {
+func (l *Local) check(up *protocol.Up) protocol.Answer {
 	call := up.Call
 	if rate := l.g.config.LocalRate; rate > 0 {
 		if over := l.countCall(rate); over > 0 {
 			l.g.stats.overRate.Add(1)
-			return invitation.Answer{Error: invitation.LimitExceeded, RetryAfter: over, Refusal: invitation.FrameRate.Refusal()}
+			return protocol.Answer{Error: invitation.LimitExceeded, RetryAfter: over, Refusal: invitation.FrameRate.Refusal()}
 		}
 	}
 	if why := checkCall(l.user, call); why != nil {
-		return invitation.Answer{Error: invitation.InvalidArgument, Refusal: why}
+		return protocol.Answer{Error: invitation.InvalidArgument, Refusal: why}
 	}
 	if l.g.Busy(call) {
 		return l.g.unavailable(nil)
 	}
 	if !l.g.waits(call) {
-		return invitation.Answer{}
+		return protocol.Answer{}
 	}
 	// The API resumes only calls that the hook has permitted, and their sends have the time limits from that answer. A
 	// rejection would leave such a call without an outcome, and a hook that hangs would delay its ring.
 	permitted := l.device == invitation.Agent && call.Resumed != nil && call.Resumed.Local != invitation.LocalIdle
 	if permitted {
 		l.g.prepareAdd(l.user, l.device, up)
-		return invitation.Answer{}
+		return protocol.Answer{}
 	}
 	return l.g.maySend(l.user, l.device, "", up)
 }
@@ -216,9 +217,9 @@ func (l *Local) countCall(rate int) time.Duration {
 	return l.frames.Overdraw(time.Duration(l.g.now()), 1, perSecond(rate, 2*rate))
 }
 
-func (l *Local) answer(call *invitation.Call, a invitation.Answer) {
+func (l *Local) answer(call *protocol.Call, a protocol.Answer) {
 	a.Request, a.RequestID = call.Request, call.RequestID
-	go l.deliver(invitation.Down{Answer: &a})
+	go l.deliver(protocol.Down{Answer: &a})
 }
 
 // Close drops the connection, like a lost socket: the device is not logged out, and may resume by a new Login. To log
@@ -231,7 +232,7 @@ func (l *Local) Close() error {
 }
 
 // deliver passes a message to the receiver. A panic of the receiver closes the connection.
-func (l *Local) deliver(down invitation.Down) {
+func (l *Local) deliver(down protocol.Down) {
 	const fault = "panic in the receiver of an in-process connection"
 	if down.Answer != nil {
 		l.g.answered(l.id, down.Answer)
@@ -249,7 +250,7 @@ func (l *Local) deliver(down invitation.Down) {
 		if l.g.contain(fault, func() { l.receiver.Receive(down) }) {
 			return
 		}
-		down = invitation.Down{Ending: &invitation.Ending{End: invitation.EndInternal}}
+		down = protocol.Down{Ending: &protocol.Ending{End: invitation.EndInternal}}
 	}
 	end := down.Ending.End
 	if l.closed.CompareAndSwap(nil, &end) {

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -17,10 +18,10 @@ import (
 // recorded collects the messages that an in-process device receives.
 type recorded struct {
 	mu    sync.Mutex
-	downs []invitation.Down
+	downs []protocol.Down
 }
 
-func (e *recorded) Receive(d invitation.Down) {
+func (e *recorded) Receive(d protocol.Down) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.downs = append(e.downs, d)
@@ -29,19 +30,19 @@ func (e *recorded) Receive(d invitation.Down) {
 func (e *recorded) Lost(error) {}
 
 // hear adapts a function to a receiver.
-type hear func(invitation.Down)
+type hear func(protocol.Down)
 
-func (h hear) Receive(d invitation.Down) { h(d) }
+func (h hear) Receive(d protocol.Down) { h(d) }
 
 func (hear) Lost(error) {}
 
 // last waits in a bubble, and returns the last message and the number of messages.
-func (e *recorded) last() (invitation.Down, int) {
+func (e *recorded) last() (protocol.Down, int) {
 	synctest.Wait()
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if len(e.downs) == 0 {
-		return invitation.Down{}, 0
+		return protocol.Down{}, 0
 	}
 	return e.downs[len(e.downs)-1], len(e.downs)
 }
@@ -59,9 +60,9 @@ func (w *world) open(user invitation.User) (*gateway.Local, *recorded) {
 	return l, e
 }
 
-func say(t *testing.T, l *gateway.Local, call invitation.Call) {
+func say(t *testing.T, l *gateway.Local, call protocol.Call) {
 	t.Helper()
-	if err := l.Say(invitation.Up{Call: &call}); err != nil {
+	if err := l.Say(protocol.Up{Call: &call}); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -74,20 +75,20 @@ func TestLocalConversation(t *testing.T) {
 			down.Answer.Error != invitation.OK {
 			t.Errorf("got %d, the last is %+v", n, down.Answer)
 		}
-		n := &invitation.Notice{Side: invitation.Callee, Peer: "bob"}
-		w.g.Deliver(1, invitation.Down{Notice: n})
+		n := &protocol.Notice{Side: invitation.Callee, Peer: "bob"}
+		w.g.Deliver(1, protocol.Down{Notice: n})
 		if down, _ := e.last(); down.Notice != n {
 			t.Error("a notice was copied")
 		}
-		if err := l.Say(invitation.Up{Logout: true}); err != nil {
+		if err := l.Say(protocol.Up{Logout: true}); err != nil {
 			t.Error(err)
 		}
-		w.g.Deliver(1, invitation.Down{Ending: &invitation.Ending{End: invitation.EndLoggedOut}})
-		w.g.Deliver(1, invitation.Down{Notice: n})
+		w.g.Deliver(1, protocol.Down{Ending: &protocol.Ending{End: invitation.EndLoggedOut}})
+		w.g.Deliver(1, protocol.Down{Notice: n})
 		if down, n := e.last(); n != 4 || down.Ending == nil || down.Ending.End != invitation.EndLoggedOut {
 			t.Errorf("got %d, the last is %+v", n, down)
 		}
-		if err := l.Say(invitation.Up{Logout: true}); !errors.Is(err, invitation.EndLoggedOut) {
+		if err := l.Say(protocol.Up{Logout: true}); !errors.Is(err, invitation.EndLoggedOut) {
 			t.Errorf("say after the end: %v", err)
 		}
 		_ = l.Close()
@@ -100,10 +101,10 @@ func TestLocalClose(t *testing.T) {
 		l, e := w.open("alice")
 		_ = l.Close()
 		_ = l.Close()
-		if err := l.Say(invitation.Up{Logout: true}); !errors.Is(err, net.ErrClosed) {
+		if err := l.Say(protocol.Up{Logout: true}); !errors.Is(err, net.ErrClosed) {
 			t.Errorf("say after close: %v", err)
 		}
-		w.g.Deliver(1, invitation.Down{Notice: &invitation.Notice{}})
+		w.g.Deliver(1, protocol.Down{Notice: &protocol.Notice{}})
 		if _, n := e.last(); n != 1 {
 			t.Errorf("heard %d", n)
 		}
@@ -121,9 +122,9 @@ func TestLocalLimits(t *testing.T) {
 		l, e := w.open("alice")
 		long := send(1, "bob")
 		long.Content = strings.Repeat("x", 8193)
-		word := invitation.Up{Word: &invitation.Word{}}
+		word := protocol.Up{Word: &invitation.Word{}}
 		for _, tt := range []struct {
-			call invitation.Call
+			call protocol.Call
 			want invitation.CallError
 		}{
 			{long, invitation.InvalidArgument},
@@ -133,27 +134,27 @@ func TestLocalLimits(t *testing.T) {
 		} {
 			say(t, l, tt.call)
 			if down, _ := e.last(); down.Answer == nil || down.Answer.Error != tt.want || down.Answer.RequestID != 1 ||
-				down.Answer.Request != invitation.Send {
+				down.Answer.Request != protocol.Send {
 				t.Errorf("got %+v, want %s", down.Answer, tt.want)
 			}
 		}
 		w.backend.fail(nil, errors.New("full"))
-		say(t, l, invitation.Call{Request: invitation.Query, RequestID: 2})
+		say(t, l, protocol.Call{Request: protocol.Query, RequestID: 2})
 		if down, _ := e.last(); down.Answer.Error != invitation.Unavailable || down.Answer.RetryAfter != time.Second {
 			t.Errorf("got %+v", down.Answer)
 		}
 		if err := l.Say(word); err != nil {
 			t.Errorf("a word: %v", err)
 		}
-		if err := l.Say(invitation.Up{Logout: true}); !errors.Is(err, invitation.EndOverloaded) {
+		if err := l.Say(protocol.Up{Logout: true}); !errors.Is(err, invitation.EndOverloaded) {
 			t.Errorf("a logout: %v", err)
 		}
 		w.backend.fail(nil, nil)
 		for range 5 { // with the five before, two seconds' worth
-			say(t, l, invitation.Call{Request: invitation.Query, RequestID: 3})
+			say(t, l, protocol.Call{Request: protocol.Query, RequestID: 3})
 		}
 		synctest.Wait()
-		say(t, l, invitation.Call{Request: invitation.Query, RequestID: 4})
+		say(t, l, protocol.Call{Request: protocol.Query, RequestID: 4})
 		if down, _ := e.last(); down.Answer.Error != invitation.LimitExceeded ||
 			down.Answer.RetryAfter != 200*time.Millisecond {
 			t.Errorf("got %+v", down.Answer)
@@ -164,7 +165,7 @@ func TestLocalLimits(t *testing.T) {
 func TestLocalLoginsThatAreRefused(t *testing.T) {
 	bubble(t, func(c *gateway.Config) { c.MaxLocal = 2 }, func(w *world) {
 		open := func(user invitation.User, device invitation.Device) error {
-			_, err := w.g.Open(invitation.Login{User: user, Device: device}, hear(func(invitation.Down) {}))
+			_, err := w.g.Open(invitation.Login{User: user, Device: device}, hear(func(protocol.Down) {}))
 			return err
 		}
 		for _, err := range []error{open("a\tb", "desk"), open("", "desk"), open("alice", "")} {
@@ -194,16 +195,16 @@ func TestLocalSaysFromReceive(t *testing.T) {
 	bubble(t, nil, func(w *world) {
 		var l *gateway.Local
 		var err error
-		l, err = w.g.Open(invitation.Login{User: "alice", Device: "desk"}, hear(func(d invitation.Down) {
+		l, err = w.g.Open(invitation.Login{User: "alice", Device: "desk"}, hear(func(d protocol.Down) {
 			if d.Notice != nil {
-				_ = l.Say(invitation.Up{Word: &invitation.Word{Kind: invitation.WordSeen}})
+				_ = l.Say(protocol.Up{Word: &invitation.Word{Kind: invitation.WordSeen}})
 			}
 		}))
 		if err != nil {
 			t.Fatal(err)
 		}
 		synctest.Wait()
-		w.g.Deliver(1, invitation.Down{Notice: &invitation.Notice{}})
+		w.g.Deliver(1, protocol.Down{Notice: &protocol.Notice{}})
 		synctest.Wait()
 		w.wantLog("attach 1 alice/desk", "say 1 word SEEN")
 	})
@@ -216,7 +217,7 @@ func TestLocalEndsOnce(t *testing.T) {
 		l, e := w.open("alice")
 		var once sync.Once
 		w.backend.onDetach = func(conn uint64) {
-			once.Do(func() { w.g.Deliver(conn, invitation.Down{Ending: &invitation.Ending{End: invitation.EndReplaced}}) })
+			once.Do(func() { w.g.Deliver(conn, protocol.Down{Ending: &protocol.Ending{End: invitation.EndReplaced}}) })
 		}
 		_ = l.Close()
 		if down, n := e.last(); n != 1 {

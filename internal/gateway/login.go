@@ -9,19 +9,21 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // rejection is the answer to a login that is not accepted.
 type rejection struct {
-	ending invitation.Ending
+	ending protocol.Ending
 	detail error // for the log; nil if the ending says everything
 }
 
 // reject returns a rejection with one of the causes that package invitation defines.
 func reject(end invitation.End, cause invitation.Cause) *rejection {
-	r := &rejection{ending: invitation.Ending{End: end}}
+	r := &rejection{ending: protocol.Ending{End: end}}
 	if cause != "" {
 		r.ending.Refusal = cause.Refusal()
 	}
@@ -71,7 +73,7 @@ func (c *conn) authenticate(l *wire.Login) *rejection {
 }
 
 // identify counts a login towards the rate limits, and returns its user. opened is when its connection was admitted.
-func (g *Gateway) identify(l *wire.Login, r *credentials, opened invitation.Time) (auth.Identity, *rejection) {
+func (g *Gateway) identify(l *wire.Login, r *credentials, opened mono.Time) (auth.Identity, *rejection) {
 	if _, err := wire.Negotiate(l.MinVersion, l.MaxVersion); err != nil {
 		return auth.Identity{}, reject(invitation.EndBadVersion, "")
 	}
@@ -136,7 +138,7 @@ func ignoredToken() *rejection {
 // unauthenticated returns the rejection for an error of the authenticator, which has rejected the login or failed.
 func (g *Gateway) unauthenticated(err error) *rejection {
 	if refusal := auth.Explain(err); refusal != nil {
-		return &rejection{invitation.Ending{End: invitation.EndUnauthorized, Refusal: truncated(refusal)}, err}
+		return &rejection{protocol.Ending{End: invitation.EndUnauthorized, Refusal: truncated(refusal)}, err}
 	}
 	cause := invitation.AuthUnavailable
 	if errors.Is(err, auth.ErrKeysAway) {
@@ -203,7 +205,7 @@ func (c *conn) attach(l *wire.Login) *rejection {
 	c.g.admission.pending.Add(-1)
 	if !c.closing {
 		c.lastPing = c.g.now() // the Welcome replaces the first ping
-		c.g.wheel.Arm(&c.timer, invitation.Earliest(c.lastPing.Add(c.g.config.PingInterval), c.token.nextCheck()))
+		c.g.wheel.Arm(&c.timer, mono.Earliest(c.lastPing.Add(c.g.config.PingInterval), c.token.nextCheck()))
 	}
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 
 	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -26,8 +27,8 @@ func TestBeforeLogin(t *testing.T) {
 				a.Notice.Local != invitation.LocalFailure || a.Notice.Code != uint8(invitation.LocalNotLoggedIn) {
 				t.Errorf("send: got %+v with %+v", a, a.Notice)
 			}
-			for _, r := range []invitation.Request{invitation.Cancel, invitation.Accept, invitation.Refuse, invitation.Query} {
-				c.call(invitation.Call{Request: r, RequestID: 2})
+			for _, r := range []protocol.Request{protocol.Cancel, protocol.Accept, protocol.Refuse, protocol.Query} {
+				c.call(protocol.Call{Request: r, RequestID: 2})
 				if a := c.answer(2); a.Error != invitation.NotFound || a.Notice != nil {
 					t.Errorf("%s: got %+v", r, a)
 				}
@@ -36,11 +37,11 @@ func TestBeforeLogin(t *testing.T) {
 			c.login("alice")
 			c = w.connect(codec)
 			c.send(wire.ClientFrame{
-				Up: invitation.Up{Word: &invitation.Word{Side: invitation.Callee, Kind: invitation.WordSeen}},
+				Up: protocol.Up{Word: &invitation.Word{Side: invitation.Callee, Kind: invitation.WordSeen}},
 			})
 			c.checkEnd(invitation.EndBadFrame)
 			c = w.connect(codec)
-			c.send(wire.ClientFrame{Up: invitation.Up{Logout: true}})
+			c.send(wire.ClientFrame{Up: protocol.Up{Logout: true}})
 			c.checkEnd(invitation.EndLoggedOut)
 			w.wantLog("attach 1 alice/phone")
 		})

@@ -3,6 +3,7 @@ package gateway
 import (
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -14,20 +15,20 @@ import (
 // at most 256 lookups run at once, and none start while the node is overloaded. If a limit is exceeded, find is not
 // called and the answer is UNAVAILABLE, after which the SDKs repeat the Query.
 func (g *Gateway) LookUp(
-	conn uint64, user invitation.User, notFound *invitation.Answer, find func() *invitation.Answer,
+	conn uint64, user invitation.User, notFound *protocol.Answer, find func() *protocol.Answer,
 ) {
 	unavailable := g.unavailable(nil)
 	unavailable.Request, unavailable.RequestID, unavailable.ID = notFound.Request, notFound.RequestID, notFound.ID
 	answer := &unavailable
 	if wait, ok := g.beginLookup(conn, user); !ok {
 		answer.RetryAfter = max(answer.RetryAfter, wait)
-		g.Deliver(conn, invitation.Down{Answer: answer})
+		g.Deliver(conn, protocol.Down{Answer: answer})
 		return
 	}
 	go func() {
 		defer g.lookups.Add(-1)
 		g.recoverHooks(func() { answer = find() })
-		g.Deliver(conn, invitation.Down{Answer: answer})
+		g.Deliver(conn, protocol.Down{Answer: answer})
 	}()
 }
 

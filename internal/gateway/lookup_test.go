@@ -5,6 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -14,9 +15,9 @@ func TestLookupsHaveARate(t *testing.T) {
 	bubble(t, nil, func(w *world) {
 		c := w.connect(wire.Binary)
 		conn := c.login("eve").Down.Welcome.Stamp // the backend of these tests returns the number of the connection
-		query := func(id uint64) *invitation.Answer {
-			notFound := &invitation.Answer{Request: invitation.Query, RequestID: id, Error: invitation.NotFound}
-			w.g.LookUp(conn, "eve", notFound, func() *invitation.Answer { return notFound })
+		query := func(id uint64) *protocol.Answer {
+			notFound := &protocol.Answer{Request: protocol.Query, RequestID: id, Error: invitation.NotFound}
+			w.g.LookUp(conn, "eve", notFound, func() *protocol.Answer { return notFound })
 			return c.answer(id)
 		}
 		for id := range uint64(20) {
@@ -41,7 +42,7 @@ func TestBusyFramesHaveARate(t *testing.T) {
 	bubble(t, nil, func(w *world) {
 		c := w.online("eve")
 		for i := range 1_000 {
-			c.send(wire.ClientFrame{Up: invitation.Up{Busy: &invitation.Busy{For: time.Duration(i+1) * time.Minute}}})
+			c.send(wire.ClientFrame{Up: protocol.Up{Busy: &invitation.Busy{For: time.Duration(i+1) * time.Minute}}})
 		}
 		time.Sleep(time.Second)
 		synctest.Wait()

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/sys/fair"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -16,15 +17,15 @@ import (
 func (g *Gateway) Restricted() bool { return g.config.MayInvite != nil || g.config.Decide != nil }
 
 // waits reports whether a request is a Send that needs maySend, which may block.
-func (g *Gateway) waits(call *invitation.Call) bool {
-	return call.Request == invitation.Send && (g.Restricted() || call.Adds != nil)
+func (g *Gateway) waits(call *protocol.Call) bool {
+	return call.Request == protocol.Send && (g.Restricted() || call.Adds != nil)
 }
 
 // maySend returns the answer to a Send; its Error is OK if the Send may go on. It adds the call's time limit and its
 // members to up.
 func (g *Gateway) maySend(
-	caller invitation.User, device invitation.Device, session string, up *invitation.Up,
-) invitation.Answer {
+	caller invitation.User, device invitation.Device, session string, up *protocol.Up,
+) protocol.Answer {
 	opens := up.Call.Adds != nil && up.Call.Adds.Open // prepareAdd replaces Adds
 	if a := g.prepareAdd(caller, device, up); a.Error != invitation.OK || !g.Restricted() {
 		return a
@@ -49,7 +50,7 @@ func (g *Gateway) maySend(
 	return a
 }
 
-func questionAbout(caller invitation.User, device invitation.Device, send *invitation.Call) invitation.Question {
+func questionAbout(caller invitation.User, device invitation.Device, send *protocol.Call) invitation.Question {
 	device = cmp.Or(send.Adds.Adder().Device, device) // the agent also sends the adds of devices
 	q := invitation.Question{
 		Caller: caller, Callee: send.Callee, ID: send.About(caller, device), Device: device, ChannelID: send.ChannelID,
@@ -63,7 +64,7 @@ func questionAbout(caller invitation.User, device invitation.Device, send *invit
 }
 
 // purposeOf returns what a prepared send asks for. opens is set for the first invitations of an open call.
-func purposeOf(send *invitation.Call, opens bool) invitation.Purpose {
+func purposeOf(send *protocol.Call, opens bool) invitation.Purpose {
 	switch how := send.Adds.Adder(); {
 	case send.Adds == nil, opens:
 		return invitation.PurposeCall
@@ -77,7 +78,7 @@ func purposeOf(send *invitation.Call, opens bool) invitation.Purpose {
 
 // mayCall is like mayInvite, but returns valid limits in whole seconds. An invalid limit refuses the call even with
 // Config.AllowUndecided, because the call would otherwise have no limit.
-func (g *Gateway) mayCall(q invitation.Question) (invitation.Answer, invitation.Decision) {
+func (g *Gateway) mayCall(q invitation.Question) (protocol.Answer, invitation.Decision) {
 	q.Purpose = cmp.Or(q.Purpose, invitation.PurposeCall)
 	a, d := g.mayInvite(q)
 	if d.MaxTalk >= 0 && d.MaxStay >= 0 {
@@ -92,7 +93,7 @@ func (g *Gateway) mayCall(q invitation.Question) (invitation.Answer, invitation.
 	g.stats.hookErrors.Add(1)
 	g.sampledLog.Log(slog.LevelWarn, "max_talk", "call refused: "+message)
 	refusal := &invitation.Refusal{Message: message}
-	return invitation.Answer{Error: invitation.Forbidden, Refusal: refusal}, invitation.Decision{}
+	return protocol.Answer{Error: invitation.Forbidden, Refusal: refusal}, invitation.Decision{}
 }
 
 // wholeSeconds rounds a limit up, and cuts it to the longest one.
@@ -101,7 +102,7 @@ func wholeSeconds(limit time.Duration) time.Duration {
 }
 
 // mayInvite asks the hook, and returns the answer for the device; its Error is OK if the request may go on.
-func (g *Gateway) mayInvite(q invitation.Question) (invitation.Answer, invitation.Decision) {
+func (g *Gateway) mayInvite(q invitation.Question) (protocol.Answer, invitation.Decision) {
 	ctx, cancel := context.WithTimeout(context.Background(), g.config.HookTimeout)
 	defer cancel()
 	d, why, err := g.askHook(ctx, q)
@@ -110,16 +111,16 @@ func (g *Gateway) mayInvite(q invitation.Question) (invitation.Answer, invitatio
 		g.stats.hookErrors.Add(1)
 		g.sampledLog.Log(slog.LevelWarn, "may_invite", "MayInvite failed", slog.Any("error", err))
 		if g.config.AllowUndecided && !errors.Is(err, fair.ErrCrowded) { // a caller can crowd the queue on purpose
-			return invitation.Answer{}, invitation.Decision{Allow: true}
+			return protocol.Answer{}, invitation.Decision{Allow: true}
 		}
 		a := g.unavailable(nil)
 		a.Refusal = invitation.HookUndecided.Refusal()
 		return a, invitation.Decision{}
 	case !d.Allow:
 		g.stats.forbidden.Add(1)
-		return invitation.Answer{Error: invitation.Forbidden, Refusal: why}, invitation.Decision{}
+		return protocol.Answer{Error: invitation.Forbidden, Refusal: why}, invitation.Decision{}
 	}
-	return invitation.Answer{}, d
+	return protocol.Answer{}, d
 }
 
 // askHook calls Config.Decide or MayInvite. If the error is a rejection, askHook returns it as why.

@@ -4,6 +4,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -14,7 +15,7 @@ const maxPostponed = 250 * time.Millisecond
 // onlyFreesMemory reports whether a notice tells a device nothing except that it may forget an invitation. That holds
 // only for an accepted invitation, which is settled after both devices have reported their outcome. For any other
 // outcome, the notice may be the first that the device learns of it.
-func onlyFreesMemory(n *invitation.Notice) bool {
+func onlyFreesMemory(n *protocol.Notice) bool {
 	return n != nil && n.Settled &&
 		(n.Local == invitation.LocalAcceptedByRemote || n.Remote == invitation.RemoteAccepted)
 }

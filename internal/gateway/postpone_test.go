@@ -5,6 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -12,31 +13,31 @@ import (
 func TestSettledNoticeTravelsWithTheNextFrame(t *testing.T) {
 	const wait = 250 * time.Millisecond
 	id := invitation.NewID("alice", "phone", "key")
-	caller := func(state invitation.LocalState, settled bool) invitation.Notice {
-		return invitation.Notice{ID: id, Side: invitation.Caller, Local: state, Settled: settled}
+	caller := func(state invitation.LocalState, settled bool) protocol.Notice {
+		return protocol.Notice{ID: id, Side: invitation.Caller, Local: state, Settled: settled}
 	}
-	callee := func(state invitation.RemoteState, settled bool) invitation.Notice {
-		return invitation.Notice{ID: id, Side: invitation.Callee, Remote: state, Settled: settled}
+	callee := func(state invitation.RemoteState, settled bool) protocol.Notice {
+		return protocol.Notice{ID: id, Side: invitation.Callee, Remote: state, Settled: settled}
 	}
 	settled := caller(invitation.LocalAcceptedByRemote, true)
 	bubble(t, nil, func(w *world) {
 		c := w.online("alice")
 		for _, step := range []struct {
 			name    string
-			notices []invitation.Notice
+			notices []protocol.Notice
 			want    time.Duration
 		}{
-			{"the caller's", []invitation.Notice{settled}, wait},
-			{"the callee's", []invitation.Notice{callee(invitation.RemoteAccepted, true)}, wait},
-			{"the verdict", []invitation.Notice{caller(invitation.LocalAcceptedByRemote, false)}, 0},
-			{"a call that was turned away", []invitation.Notice{callee(invitation.RemoteRefused, true)}, 0},
-			{"with an offer", []invitation.Notice{settled, callee(invitation.RemoteInvitationReceived, false)}, 0},
+			{"the caller's", []protocol.Notice{settled}, wait},
+			{"the callee's", []protocol.Notice{callee(invitation.RemoteAccepted, true)}, wait},
+			{"the verdict", []protocol.Notice{caller(invitation.LocalAcceptedByRemote, false)}, 0},
+			{"a call that was turned away", []protocol.Notice{callee(invitation.RemoteRefused, true)}, 0},
+			{"with an offer", []protocol.Notice{settled, callee(invitation.RemoteInvitationReceived, false)}, 0},
 		} {
 			time.Sleep(wait) // the timer of the previous step ends
 			synctest.Wait()
 			begin := time.Now()
 			for _, n := range step.notices {
-				w.g.Deliver(1, invitation.Down{Notice: &n})
+				w.g.Deliver(1, protocol.Down{Notice: &n})
 			}
 			for _, want := range step.notices {
 				if got := c.receive().Down.Notice; got.Side != want.Side || got.Settled != want.Settled {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/gobwas/ws"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -235,8 +236,8 @@ func TestPresenceDoesNotDelaySends(t *testing.T) {
 		synctest.Wait()
 		c := w.online("alice")
 		start := time.Now()
-		c.send(wire.ClientFrame{Up: invitation.Up{Call: &invitation.Call{
-			Request: invitation.Send, RequestID: 1, Key: "k", Callee: "secret",
+		c.send(wire.ClientFrame{Up: protocol.Up{Call: &protocol.Call{
+			Request: protocol.Send, RequestID: 1, Key: "k", Callee: "secret",
 		}}})
 		if a := c.receive().Down.Answer; a == nil || a.Error != invitation.Forbidden {
 			t.Errorf("got %+v, want FORBIDDEN", a)
@@ -322,7 +323,7 @@ func TestHeartbeat(t *testing.T) {
 			}
 			checkElapsed(t, start, time.Duration(i+1)*25*time.Second)
 		}
-		word := invitation.Up{
+		word := protocol.Up{
 			Word: &invitation.Word{ID: invitation.NewID("bob", "d", "k"), Side: invitation.Callee, Kind: invitation.WordSeen},
 		}
 		beats := make(chan bool, 4)

@@ -4,6 +4,8 @@ import (
 	"math"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -17,7 +19,7 @@ const maxFreeAck = 2048
 type owedAcks struct{ rings, texts uint16 }
 
 // add notes a frame to the device. A device cannot save up more than limit acknowledgements of a kind.
-func (o *owedAcks) add(down *invitation.Down, limit int) {
+func (o *owedAcks) add(down *protocol.Down, limit int) {
 	count := &o.texts
 	if n := down.Notice; n != nil && n.Remote == invitation.RemoteInvitationReceived {
 		count = &o.rings
@@ -30,7 +32,7 @@ func (o *owedAcks) add(down *invitation.Down, limit int) {
 }
 
 // takeAck reports whether a frame is an acknowledgement that the device owed.
-func (c *conn) takeAck(up *invitation.Up) bool {
+func (c *conn) takeAck(up *protocol.Up) bool {
 	var count *uint16
 	switch t := up.Talk; {
 	case up.Word != nil && up.Word.Side == invitation.Callee:
@@ -50,7 +52,7 @@ func (c *conn) takeAck(up *invitation.Up) bool {
 }
 
 // countMessage is countFrame for the last frame of a message, which has size bytes in all.
-func (c *conn) countMessage(up *invitation.Up, size int, now invitation.Time) (over time.Duration, ok bool) {
+func (c *conn) countMessage(up *protocol.Up, size int, now mono.Time) (over time.Duration, ok bool) {
 	if size <= maxFreeAck && c.takeAck(up) {
 		return 0, true
 	}
@@ -59,13 +61,13 @@ func (c *conn) countMessage(up *invitation.Up, size int, now invitation.Time) (o
 
 // countFrame counts a frame against the connection's rate limit, and returns the time by which the frame is too early.
 // It returns false if it has closed the connection for exceeding the limit.
-func (c *conn) countFrame(now invitation.Time) (over time.Duration, ok bool) {
+func (c *conn) countFrame(now mono.Time) (over time.Duration, ok bool) {
 	limit := c.frameLimit()
 	over = c.frames.Overdraw(time.Duration(now), 1, limit)
 	if over > 0 {
 		c.g.stats.overRate.Add(1)
 		if over > limit.BurstTime() {
-			c.finish(invitation.Ending{End: invitation.EndRateExceeded}, "")
+			c.finish(protocol.Ending{End: invitation.EndRateExceeded}, "")
 			return over, false
 		}
 	}

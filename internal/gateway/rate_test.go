@@ -8,6 +8,7 @@ import (
 
 	"github.com/gobwas/ws"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -17,7 +18,7 @@ import (
 // each answer is one plain acknowledgement.
 func TestOnlyAcknowledgementsAreFree(t *testing.T) {
 	id := invitation.NewID("bob", "phone", "key")
-	encode := func(up invitation.Up) []byte {
+	encode := func(up protocol.Up) []byte {
 		data, err := wire.EncodeUp(nil, wire.JSON, wire.ClientFrame{Up: up})
 		if err != nil {
 			t.Fatal(err)
@@ -25,34 +26,34 @@ func TestOnlyAcknowledgementsAreFree(t *testing.T) {
 		return data
 	}
 	var (
-		text = invitation.Down{Talk: &invitation.Talk{
-			Message: &invitation.CallMessage{ID: id, PeerLegID: 1, Seq: 1, Ack: 1, Text: "hello"},
+		text = protocol.Down{Talk: &protocol.Talk{
+			Message: &protocol.CallMessage{ID: id, PeerLegID: 1, Seq: 1, Ack: 1, Text: "hello"},
 		}}
-		peerText = invitation.Down{Talk: &invitation.Talk{
-			Peer: &invitation.PeerMessage{Peer: "bob", Stream: 1, Seq: 1, Text: "hello"},
+		peerText = protocol.Down{Talk: &protocol.Talk{
+			Peer: &protocol.PeerMessage{Peer: "bob", Stream: 1, Seq: 1, Text: "hello"},
 		}}
-		ring = invitation.Down{Notice: &invitation.Notice{
+		ring = protocol.Down{Notice: &protocol.Notice{
 			ID: id, Side: invitation.Callee, Peer: "bob", Remote: invitation.RemoteInvitationReceived,
 		}}
-		ack = encode(invitation.Up{Talk: &invitation.Talk{
-			Message: &invitation.CallMessage{ID: id, PeerLegID: 1, Ack: 1},
+		ack = encode(protocol.Up{Talk: &protocol.Talk{
+			Message: &protocol.CallMessage{ID: id, PeerLegID: 1, Ack: 1},
 		}})
-		receipt = encode(invitation.Up{Talk: &invitation.Talk{
-			Receipt: &invitation.PeerReceipt{Peer: "bob", Stream: 1, Seq: 1},
+		receipt = encode(protocol.Up{Talk: &protocol.Talk{
+			Receipt: &protocol.PeerReceipt{Peer: "bob", Stream: 1, Seq: 1},
 		}})
-		seen = encode(invitation.Up{Word: &invitation.Word{ID: id, Side: invitation.Callee, Kind: invitation.WordSeen}})
+		seen = encode(protocol.Up{Word: &invitation.Word{ID: id, Side: invitation.Callee, Kind: invitation.WordSeen}})
 	)
 	for _, c := range []struct {
 		name    string
-		down    invitation.Down
+		down    protocol.Down
 		answers [][]byte
 		free    bool
 	}{
 		{"acknowledgement", text, [][]byte{ack}, true},
 		{"receipt", peerText, [][]byte{receipt}, true},
 		{"report of a ring", ring, [][]byte{seen}, true},
-		{"text for a text", text, [][]byte{encode(invitation.Up{Talk: text.Talk})}, false},
-		{"peer text for a peer text", peerText, [][]byte{encode(invitation.Up{Talk: peerText.Talk})}, false},
+		{"text for a text", text, [][]byte{encode(protocol.Up{Talk: text.Talk})}, false},
+		{"peer text for a peer text", peerText, [][]byte{encode(protocol.Up{Talk: peerText.Talk})}, false},
 		{"send for a ring", ring, [][]byte{encode(sendFrame(1, "bob").Up)}, false},
 		{"report for a text", text, [][]byte{seen}, false},
 		{"two acknowledgements", text, [][]byte{ack, ack}, false},
@@ -105,7 +106,7 @@ func TestAcceptsPassOverTheRate(t *testing.T) {
 	bubble(t, func(c *gateway.Config) { c.FrameRate, c.FrameBurst = 5, 10 }, func(w *world) {
 		c := w.online("bot")
 		time.Sleep(time.Second)
-		accept := invitation.Call{Request: invitation.Accept, RequestID: 1, ID: invitation.NewID("bob", "phone", "key")}
+		accept := protocol.Call{Request: protocol.Accept, RequestID: 1, ID: invitation.NewID("bob", "phone", "key")}
 		for i := range 20 {
 			c.call(accept)
 			if a := c.answer(1); a.Error != invitation.OK {

@@ -5,6 +5,8 @@ import (
 
 	"github.com/gobwas/ws"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -164,7 +166,7 @@ func (c *conn) discard(n int) {
 
 // frame handles the frame at the front of data and returns its length, 0 if it is incomplete. It checks the length in
 // the header first, so that memory is allocated only for received bytes.
-func (c *conn) frame(data []byte, now invitation.Time) (int, func()) {
+func (c *conn) frame(data []byte, now mono.Time) (int, func()) {
 	h, size, err := parseHeader(data)
 	if err == nil && size == 0 {
 		return 0, nil
@@ -205,7 +207,7 @@ func (c *conn) frame(data []byte, now invitation.Time) (int, func()) {
 // close frame.
 func (c *conn) fail(end invitation.End, text string) {
 	c.discarding = true
-	e := invitation.Ending{End: end}
+	e := protocol.Ending{End: end}
 	if end == invitation.EndOverloaded {
 		e.RetryAfter = c.g.config.RetryAfter
 	}

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -26,7 +28,7 @@ func (c *conn) refreshed() bool { return c.byHost && c.g.config.Refresh != nil }
 
 // scheduleRefresh plans the next call of Config.Refresh. Its time is random, so that identities which expire together
 // are not renewed together. The time that is left shrinks with each call, so a failing hook is called only a few times.
-func (l *tokenExpiry) scheduleRefresh(now invitation.Time) {
+func (l *tokenExpiry) scheduleRefresh(now mono.Time) {
 	left := max(l.expires.Sub(now), 0)
 	l.warn = now.Add(max(left/2+rand.N(left/4+1), minRefreshPause))
 	if l.warn >= l.expires {
@@ -134,5 +136,5 @@ func (c *conn) signOut(ended string) {
 		}
 		g.sampledLog.Log(slog.LevelWarn, "sign_out", "sign-out incomplete", slog.Uint64("conn", c.id), slog.Any("error", err))
 	}
-	c.finish(invitation.Ending{End: invitation.EndLoggedOut}, "")
+	c.finish(protocol.Ending{End: invitation.EndLoggedOut}, "")
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gobwas/ws"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -59,11 +60,11 @@ func (g *Gateway) refuseByEnding(w http.ResponseWriter, r *http.Request, refused
 		return true
 	}
 	defer nc.Close()
-	ending := invitation.Ending{End: end, Refusal: &invitation.Refusal{Message: end.String() + ": " + refused.text}}
+	ending := protocol.Ending{End: end, Refusal: &invitation.Refusal{Message: end.String() + ": " + refused.text}}
 	if end.Reconnect() {
 		ending.RetryAfter = g.config.RetryAfter
 	}
-	payload, err := wire.EncodeDown(nil, wire.JSON, wire.ServerFrame{Down: invitation.Down{Ending: &ending}})
+	payload, err := wire.EncodeDown(nil, wire.JSON, wire.ServerFrame{Down: protocol.Down{Ending: &ending}})
 	if err != nil {
 		g.sampledLog.Log(slog.LevelError, "encode", "cannot encode an ending", slog.Any("error", err))
 	}

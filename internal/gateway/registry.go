@@ -3,12 +3,12 @@ package gateway
 import (
 	"sync"
 
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 )
 
 // A receiver is a connection, over a WebSocket or in process.
 type receiver interface {
-	deliver(down invitation.Down)
+	deliver(down protocol.Down)
 	ending() bool // the connection is closed, or waits for the client to confirm that
 	abort()
 }

@@ -5,6 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -14,7 +15,7 @@ func TestSecondWelcome(t *testing.T) {
 		c := w.online("alice")
 		_, e := w.open("bob")
 		for conn := range uint64(2) {
-			if !w.g.Deliver(conn+1, invitation.Down{Welcome: &invitation.Welcome{Stamp: 99}}) {
+			if !w.g.Deliver(conn+1, protocol.Down{Welcome: &protocol.Welcome{Stamp: 99}}) {
 				t.Error("no connection", conn+1)
 			}
 		}
@@ -33,19 +34,19 @@ func TestResumedSendIsChecked(t *testing.T) {
 	bubble(t, nil, func(w *world) {
 		c := w.online("alice")
 		for i, tt := range []struct {
-			r    invitation.Resumed
+			r    protocol.Resumed
 			want invitation.CallError
 		}{
-			{invitation.Resumed{Local: invitation.LocalSentToRemote}, invitation.OK},
-			{invitation.Resumed{Local: invitation.LocalReceivedByRemote, Remaining: invitation.MaxTimer}, invitation.OK},
+			{protocol.Resumed{Local: invitation.LocalSentToRemote}, invitation.OK},
+			{protocol.Resumed{Local: invitation.LocalReceivedByRemote, Remaining: invitation.MaxTimer}, invitation.OK},
 			{
-				invitation.Resumed{Local: invitation.LocalReceivedByRemote, Remaining: invitation.MaxTimer + time.Millisecond},
+				protocol.Resumed{Local: invitation.LocalReceivedByRemote, Remaining: invitation.MaxTimer + time.Millisecond},
 				invitation.InvalidArgument,
 			},
-			{invitation.Resumed{Local: invitation.LocalAcceptedByRemote}, invitation.InvalidArgument},
-			{invitation.Resumed{}, invitation.OK},
-			{invitation.Resumed{Local: invitation.LocalReceivedByRemote, Confirmed: "desk"}, invitation.OK},
-			{invitation.Resumed{Local: invitation.LocalReceivedByRemote, Confirmed: "no/device"}, invitation.InvalidArgument},
+			{protocol.Resumed{Local: invitation.LocalAcceptedByRemote}, invitation.InvalidArgument},
+			{protocol.Resumed{}, invitation.OK},
+			{protocol.Resumed{Local: invitation.LocalReceivedByRemote, Confirmed: "desk"}, invitation.OK},
+			{protocol.Resumed{Local: invitation.LocalReceivedByRemote, Confirmed: "no/device"}, invitation.InvalidArgument},
 		} {
 			call := send(uint64(i+1), "bob")
 			call.Resumed = &tt.r

@@ -4,6 +4,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -38,7 +40,7 @@ const (
 )
 
 // rejects reports whether to reject a new send. It sends a probe if one is due.
-func (s *shedder) rejects(now invitation.Time) bool {
+func (s *shedder) rejects(now mono.Time) bool {
 	over := s.overloaded(now)
 	if over {
 		s.rejected.Add(1)
@@ -47,23 +49,23 @@ func (s *shedder) rejects(now invitation.Time) bool {
 }
 
 // overloaded is like rejects, but does not count a rejection.
-func (s *shedder) overloaded(now invitation.Time) bool {
+func (s *shedder) overloaded(now mono.Time) bool {
 	if s.limit <= 0 {
 		return false
 	}
-	if began := invitation.Time(s.sentAt.Load()); now >= began.Add(probeEvery) && s.probing.CompareAndSwap(false, true) {
+	if began := mono.Time(s.sentAt.Load()); now >= began.Add(probeEvery) && s.probing.CompareAndSwap(false, true) {
 		s.sentAt.Store(int64(now))
 		s.send()
 	}
 	if s.currentDelay(now) <= s.limit {
 		return false
 	}
-	if now > invitation.Time(s.shedUntil.Load()) {
+	if now > mono.Time(s.shedUntil.Load()) {
 		since := s.lateSince.Load()
 		if since == 0 {
 			since = s.sentAt.Load()
 		}
-		if now < invitation.Time(since).Add(shedAfter) {
+		if now < mono.Time(since).Add(shedAfter) {
 			return false
 		}
 	}
@@ -73,9 +75,9 @@ func (s *shedder) overloaded(now invitation.Time) bool {
 
 // currentDelay returns the delay of the last probe if that probe was recent. If the current probe has been in flight
 // for longer, it returns that time instead.
-func (s *shedder) currentDelay(now invitation.Time) time.Duration {
+func (s *shedder) currentDelay(now mono.Time) time.Duration {
 	var found, waits time.Duration
-	came, began := invitation.Time(s.returnedAt.Load()), invitation.Time(s.sentAt.Load())
+	came, began := mono.Time(s.returnedAt.Load()), mono.Time(s.sentAt.Load())
 	if now < came.Add(recently) {
 		found = time.Duration(s.delay.Load())
 	}
@@ -86,9 +88,9 @@ func (s *shedder) currentDelay(now invitation.Time) time.Duration {
 }
 
 // probeReturned records the delay of a probe.
-func (s *shedder) probeReturned(now invitation.Time) {
+func (s *shedder) probeReturned(now mono.Time) {
 	began := s.sentAt.Load()
-	delay := now.Sub(invitation.Time(began))
+	delay := now.Sub(mono.Time(began))
 	switch {
 	case delay <= s.limit:
 		s.lateSince.Store(0)
@@ -104,8 +106,8 @@ func (s *shedder) probeReturned(now invitation.Time) {
 // Config.MaxDelay. A repeated send is never rejected, because the first one may have been accepted. Call it once for
 // each request, because it counts rejections. Call it also for requests that do not come from a connection of this
 // gateway.
-func (g *Gateway) Busy(call *invitation.Call) bool {
-	if call.Request != invitation.Send || call.Resumed != nil {
+func (g *Gateway) Busy(call *protocol.Call) bool {
+	if call.Request != protocol.Send || call.Resumed != nil {
 		return false
 	}
 	if g.backendLate(call.Callee) {

@@ -5,18 +5,20 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // lateWorld is a shedder whose probes return when the test lets them.
 type lateWorld struct {
 	shedder
-	now  invitation.Time
+	now  mono.Time
 	sent int
 }
 
 func newLateWorld() *lateWorld {
-	w := &lateWorld{now: invitation.Time(time.Second)}
+	w := &lateWorld{now: mono.Time(time.Second)}
 	w.limit = 100 * time.Millisecond
 	w.send = func() { w.sent++ }
 	return w
@@ -26,7 +28,7 @@ func newLateWorld() *lateWorld {
 // rejected sends.
 func (w *lateWorld) after(d, delay time.Duration) (refused int) {
 	for end := w.now.Add(d); w.now < end; w.now = w.now.Add(time.Millisecond) {
-		if w.probing.Load() && w.now >= invitation.Time(w.sentAt.Load()).Add(delay) {
+		if w.probing.Load() && w.now >= mono.Time(w.sentAt.Load()).Add(delay) {
 			w.probeReturned(w.now)
 		}
 		if w.rejects(w.now) {
@@ -93,16 +95,16 @@ type refuser struct {
 }
 
 func (*refuser) Attach(uint64, invitation.Login) error { return nil }
-func (r *refuser) Say(uint64, invitation.User, invitation.Device, invitation.Up) error {
+func (r *refuser) Say(uint64, invitation.User, invitation.Device, protocol.Up) error {
 	r.said++
 	return nil
 }
 func (*refuser) Detach(uint64, invitation.User, invitation.Device) {}
 
 // listener keeps the answers that a device gets.
-type listener chan invitation.Answer
+type listener chan protocol.Answer
 
-func (l listener) Receive(d invitation.Down) {
+func (l listener) Receive(d protocol.Down) {
 	if d.Answer != nil {
 		l <- *d.Answer
 	}
@@ -118,20 +120,20 @@ func TestBusy(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		answers := make(chan invitation.Answer, 8)
+		answers := make(chan protocol.Answer, 8)
 		l, err := g.Open(invitation.Login{User: "a", Device: "d"}, listener(answers))
 		if err != nil {
 			t.Fatal(err)
 		}
-		say := func(call invitation.Call) {
+		say := func(call protocol.Call) {
 			t.Helper()
 			call.RequestID = 1
-			if err := l.Say(invitation.Up{Call: &call}); err != nil {
+			if err := l.Say(protocol.Up{Call: &call}); err != nil {
 				t.Fatal(err)
 			}
 			synctest.Wait()
 		}
-		send := invitation.Call{Request: invitation.Send, Key: "k", Callee: "b"}
+		send := protocol.Call{Request: protocol.Send, Key: "k", Callee: "b"}
 		say(send)
 		time.Sleep(time.Second)
 		if say(send); back.said != 1 || len(answers) != 1 {
@@ -141,9 +143,9 @@ func TestBusy(t *testing.T) {
 			t.Errorf("refused with %+v", a)
 		}
 		again := send
-		again.Resumed = new(invitation.Resumed)
+		again.Resumed = new(protocol.Resumed)
 		say(again)
-		say(invitation.Call{Request: invitation.Cancel, ID: invitation.NewID("a", "d", "k")})
+		say(protocol.Call{Request: protocol.Cancel, ID: invitation.NewID("a", "d", "k")})
 		if back.said != 3 {
 			t.Errorf("%d came through, want what is of calls that may have been taken, too", back.said)
 		}

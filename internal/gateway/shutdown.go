@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -25,7 +26,7 @@ func (g *Gateway) EndAll(ctx context.Context) error { return g.drain(ctx) }
 
 // End closes one connection as Shutdown does. It does not block.
 func (g *Gateway) End(conn uint64) {
-	g.Deliver(conn, invitation.Down{Ending: new(g.shutdownEnding())})
+	g.Deliver(conn, protocol.Down{Ending: new(g.shutdownEnding())})
 }
 
 // EndSlowly closes the existing connections at an even rate, within the given time. It closes at least leastRate
@@ -85,7 +86,7 @@ func (g *Gateway) endAtRate(ctx context.Context, list []receiver, rate float64) 
 		// The total is rounded, because a rounded batch could almost double the duration.
 		due := min(int(float64(step)*batch), len(list))
 		for _, c := range list[done:due] {
-			c.deliver(invitation.Down{Ending: &ending})
+			c.deliver(protocol.Down{Ending: &ending})
 		}
 		if done = due; done == len(list) {
 			return nil
@@ -98,8 +99,8 @@ func (g *Gateway) endAtRate(ctx context.Context, list []receiver, rate float64) 
 	}
 }
 
-func (g *Gateway) shutdownEnding() invitation.Ending {
-	return invitation.Ending{End: invitation.EndShutdown, RetryAfter: g.config.RetryAfter}
+func (g *Gateway) shutdownEnding() protocol.Ending {
+	return protocol.Ending{End: invitation.EndShutdown, RetryAfter: g.config.RetryAfter}
 }
 
 // waitEmpty waits until the last connection has closed.

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -25,7 +26,7 @@ func TestShutdown(t *testing.T) {
 		if _, err := w.g.Open(invitation.Login{User: "carol", Device: "desk"}, e); !errors.Is(err, invitation.EndShutdown) {
 			t.Errorf("open: %v", err)
 		}
-		if err := l.Say(invitation.Up{Logout: true}); !errors.Is(err, invitation.EndShutdown) {
+		if err := l.Say(protocol.Up{Logout: true}); !errors.Is(err, invitation.EndShutdown) {
 			t.Errorf("say: %v", err)
 		}
 		if down, n := e.last(); n != 2 || down.Ending == nil || down.Ending.End != invitation.EndShutdown {

@@ -11,12 +11,13 @@ import (
 
 	"github.com/gobwas/ws"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-func notice(content string) invitation.Down {
-	return invitation.Down{Notice: &invitation.Notice{Side: invitation.Callee, Content: content, Remaining: time.Second}}
+func notice(content string) protocol.Down {
+	return protocol.Down{Notice: &protocol.Notice{Side: invitation.Callee, Content: content, Remaining: time.Second}}
 }
 
 // lastFrame reads up to a close frame or the end of the stream, and returns the last frame and the number of frames.

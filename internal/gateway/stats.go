@@ -5,6 +5,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -21,7 +22,7 @@ type stats struct {
 	panics              atomic.Uint64
 	renewals            [2]atomic.Uint64 // new tokens: accepted, rejected
 
-	answers  [invitation.Requests][answerCodes]atomic.Uint64
+	answers  [protocol.Requests][answerCodes]atomic.Uint64
 	logins   [len(ends)]atomic.Uint64 // by end; 0: accepted
 	endings  [len(ends)]atomic.Uint64 // by close code; 0: lost or closed by the client
 	upgrades [len(upgradeRefusals)]atomic.Uint64
@@ -75,7 +76,7 @@ const (
 )
 
 // countAnswer counts the answer to a request.
-func (s *stats) countAnswer(a *invitation.Answer) {
+func (s *stats) countAnswer(a *protocol.Answer) {
 	code := int(a.Error)
 	if code >= ownFrom {
 		code += ownFrom - firstOwn
@@ -207,7 +208,7 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	}
 	ch <- prometheus.MustNewConstMetric(delayDesc, prometheus.GaugeValue, c.g.shed.currentDelay(c.g.now()).Seconds())
 	s := &c.g.stats
-	for request := invitation.Send; request < invitation.Requests; request++ {
+	for request := protocol.Send; request < protocol.Requests; request++ {
 		for i := range answerCodes {
 			if n := s.answers[request][i].Load(); n > 0 || i == 0 {
 				ch <- prometheus.MustNewConstMetric(answersDesc, prometheus.CounterValue, float64(n), request.String(),

@@ -5,14 +5,15 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // talker is a connection whose device sends a Talk.
 type talker interface {
-	forwardTalk(t *invitation.Talk)
-	rejectMessage(t *invitation.Talk, why invitation.Answer)
+	forwardTalk(t *protocol.Talk)
+	rejectMessage(t *protocol.Talk, why protocol.Answer)
 }
 
 const (
@@ -22,13 +23,13 @@ const (
 	maxCallChecks = 1024
 )
 
-// maxMessage returns the largest [invitation.MessageSize] whose frame fits in MaxFrame in each encoding.
+// maxMessage returns the largest [protocol.MessageSize] whose frame fits in MaxFrame in each encoding.
 func (g *Gateway) maxMessage() int {
 	return min(invitation.MaxMessage, (g.config.MaxFrame-messageOverhead)/2)
 }
 
 // textOf returns the text of a message for another device, and whether t is such a message.
-func textOf(t *invitation.Talk) (text string, ok bool) {
+func textOf(t *protocol.Talk) (text string, ok bool) {
 	switch {
 	case t == nil:
 	case t.Message != nil && t.Message.Seq != 0:
@@ -43,11 +44,11 @@ func textOf(t *invitation.Talk) (text string, ok bool) {
 
 // droppable reports whether t may be dropped when the device reads slowly, because senders repeat their messages. So a
 // flood from another user cannot close a connection.
-func droppable(t *invitation.Talk) bool { return t != nil && t.View == nil && t.Error == nil }
+func droppable(t *protocol.Talk) bool { return t != nil && t.View == nil && t.Error == nil }
 
 // talk checks a Talk of a device and passes it to the backend. hooks is the number of the connection's messages that
 // wait for MayInvite, and maxHooks is the limit of that number.
-func (g *Gateway) talk(c talker, user invitation.User, t *invitation.Talk, hooks *atomic.Int32, maxHooks int32) {
+func (g *Gateway) talk(c talker, user invitation.User, t *protocol.Talk, hooks *atomic.Int32, maxHooks int32) {
 	if m := t.Message; m != nil { // only the field that textOf returns is checked
 		if m.Seq == 0 {
 			m.Text = ""
@@ -80,20 +81,20 @@ func (g *Gateway) talk(c talker, user invitation.User, t *invitation.Talk, hooks
 }
 
 // checkMessage returns why a message is rejected; its Error is OK if it is not.
-func (g *Gateway) checkMessage(user invitation.User, t *invitation.Talk) invitation.Answer {
+func (g *Gateway) checkMessage(user invitation.User, t *protocol.Talk) protocol.Answer {
 	text, _ := textOf(t)
 	switch limit := g.maxMessage(); {
 	case t.Peer != nil && !g.config.PeerMessages:
-		return invitation.Answer{Error: invitation.Forbidden, Refusal: invitation.PeerMessagesOff.Refusal()}
+		return protocol.Answer{Error: invitation.Forbidden, Refusal: invitation.PeerMessagesOff.Refusal()}
 	case t.Peer != nil && (!t.Peer.Peer.Valid() || t.Peer.Peer == user):
-		return invitation.Answer{Error: invitation.InvalidArgument, Refusal: invitation.MessagePeer.Refusal()}
-	case !invitation.ValidMessage(text, limit):
-		return invitation.Answer{Error: invitation.InvalidArgument, Refusal: &invitation.Refusal{
+		return protocol.Answer{Error: invitation.InvalidArgument, Refusal: invitation.MessagePeer.Refusal()}
+	case !protocol.ValidMessage(text, limit):
+		return protocol.Answer{Error: invitation.InvalidArgument, Refusal: &invitation.Refusal{
 			Cause:   invitation.MessageText,
 			Message: fmt.Sprintf("the message has more than %d bytes, is not UTF-8 or has U+0000", limit),
 		}}
 	}
-	return invitation.Answer{}
+	return protocol.Answer{}
 }
 
 // CheckCall asks MayInvite on another goroutine whether caller may invite callee, and calls done with the result. It
@@ -111,7 +112,7 @@ func (g *Gateway) DecideCall(q invitation.Question, done func(invitation.Decisio
 	}
 	go g.recoverHooks(func() {
 		defer g.callChecks.Add(-1)
-		var a invitation.Answer
+		var a protocol.Answer
 		var d invitation.Decision
 		if g.Restricted() {
 			a, d = g.mayCall(q)
@@ -124,23 +125,23 @@ func (g *Gateway) DecideCall(q invitation.Question, done func(invitation.Decisio
 }
 
 // messageError returns the answer to a message that is rejected.
-func messageError(t *invitation.Talk, why invitation.Answer) invitation.Down {
-	e := &invitation.MessageError{Error: why.Error, RetryAfter: why.RetryAfter, Refusal: why.Refusal}
+func messageError(t *protocol.Talk, why protocol.Answer) protocol.Down {
+	e := &protocol.MessageError{Error: why.Error, RetryAfter: why.RetryAfter, Refusal: why.Refusal}
 	if t.Peer != nil {
 		e.Stream, e.Seq = t.Peer.Stream, t.Peer.Seq
 	} else {
 		e.ID, e.Seq = t.Message.ID, t.Message.Seq
 	}
-	return invitation.Down{Talk: &invitation.Talk{Error: e}}
+	return protocol.Down{Talk: &protocol.Talk{Error: e}}
 }
 
 // talk handles a Talk from a WebSocket. over is the time by which the frame exceeds the rate limit. A long text counts
 // as several frames, which bounds the bytes that a connection can make nodes carry.
-func (c *conn) talk(t *invitation.Talk, over time.Duration) {
+func (c *conn) talk(t *protocol.Talk, over time.Duration) {
 	text, isText := textOf(t)
 	if over > 0 && t.Leg == nil {
 		if isText {
-			c.rejectMessage(t, invitation.Answer{
+			c.rejectMessage(t, protocol.Answer{
 				Error: invitation.LimitExceeded, RetryAfter: over, Refusal: invitation.FrameRate.Refusal(),
 			})
 		}
@@ -150,13 +151,13 @@ func (c *conn) talk(t *invitation.Talk, over time.Duration) {
 		c.holdAck(t)
 		return
 	}
-	if more := min(invitation.MessageFrames(text)-1, c.g.config.FrameBurst/2); more > 0 {
+	if more := min(protocol.MessageFrames(text)-1, c.g.config.FrameBurst/2); more > 0 {
 		c.frames.Overdraw(time.Duration(c.g.now()), more, c.frameLimit())
 	}
 	c.g.talk(c, c.user, t, &c.pendingHooks, maxPendingHooks)
 }
 
-func (c *conn) forwardTalk(t *invitation.Talk) {
+func (c *conn) forwardTalk(t *protocol.Talk) {
 	c.backend.Lock()
 	defer c.backend.Unlock()
 	if !c.backend.detached && c.g.backend.Talk(c.id, c.user, c.device, t) != nil {
@@ -164,20 +165,20 @@ func (c *conn) forwardTalk(t *invitation.Talk) {
 	}
 }
 
-func (c *conn) rejectMessage(t *invitation.Talk, why invitation.Answer) {
+func (c *conn) rejectMessage(t *protocol.Talk, why protocol.Answer) {
 	c.send(wire.ServerFrame{Down: messageError(t, why)})
 }
 
-func (l *Local) talk(t *invitation.Talk) {
+func (l *Local) talk(t *protocol.Talk) {
 	l.g.talk(l, l.user, t, &l.hooks, maxLocalHooks)
 }
 
-func (l *Local) forwardTalk(t *invitation.Talk) {
+func (l *Local) forwardTalk(t *protocol.Talk) {
 	if l.g.backend.Talk(l.id, l.user, l.device, t) != nil {
 		l.g.stats.unavailable.Add(1) // the device repeats its message
 	}
 }
 
-func (l *Local) rejectMessage(t *invitation.Talk, why invitation.Answer) {
+func (l *Local) rejectMessage(t *protocol.Talk, why protocol.Answer) {
 	go l.deliver(messageError(t, why))
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/gobwas/ws"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -47,7 +48,7 @@ func TestNodeIsNeverSilent(t *testing.T) {
 	}{
 		"nothing":   {time.Hour, func(*client) {}, true},
 		"pongs":     {20 * time.Second, func(c *client) { c.write(ws.NewPongFrame(nil)) }, true},
-		"words":     {10 * time.Second, func(c *client) { c.send(wire.ClientFrame{Up: invitation.Up{Word: seen()}}) }, true},
+		"words":     {10 * time.Second, func(c *client) { c.send(wire.ClientFrame{Up: protocol.Up{Word: seen()}}) }, true},
 		"pings":     {20 * time.Second, func(c *client) { c.write(ws.NewPingFrame(nil)) }, false},
 		"Pings":     {20 * time.Second, func(c *client) { c.send(wire.ClientFrame{Ping: &number}) }, false},
 		"few pings": {40 * time.Second, func(c *client) { c.write(ws.NewPingFrame(nil)) }, true},
@@ -161,11 +162,11 @@ func TestCloseTimeout(t *testing.T) {
 	bubble(t, nil, func(w *world) {
 		c := w.online("alice")
 		start := time.Now()
-		w.g.Deliver(1, invitation.Down{Ending: &invitation.Ending{End: invitation.EndRemoteLogin}})
+		w.g.Deliver(1, protocol.Down{Ending: &protocol.Ending{End: invitation.EndRemoteLogin}})
 		if e := c.receive().Down.Ending; e == nil || e.End != invitation.EndRemoteLogin {
 			t.Fatalf("got %+v", e)
 		}
-		w.g.Deliver(1, invitation.Down{Welcome: &invitation.Welcome{}}) // too late
+		w.g.Deliver(1, protocol.Down{Welcome: &protocol.Welcome{}}) // too late
 		if f, err := c.frame(); err != nil || f.Header.OpCode != ws.OpClose {
 			t.Fatalf("got %x, %v", f.Header.OpCode, err)
 		}

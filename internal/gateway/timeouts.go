@@ -6,6 +6,8 @@ import (
 
 	"github.com/gobwas/ws"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -28,7 +30,7 @@ func (g *Gateway) checkDue() bool {
 
 // checkTimeouts closes a connection that has timed out, sends pings and the warning about the token, and returns when
 // to check again.
-func (c *conn) checkTimeouts(now invitation.Time) invitation.Time {
+func (c *conn) checkTimeouts(now mono.Time) mono.Time {
 	config := &c.g.config
 	c.mu.Lock()
 	switch {
@@ -44,7 +46,7 @@ func (c *conn) checkTimeouts(now invitation.Time) invitation.Time {
 		return 0
 	}
 	end := invitation.End(0)
-	heard := invitation.Time(c.lastFrameAt.Load())
+	heard := mono.Time(c.lastFrameAt.Load())
 	next := heard.Add(config.IdleTimeout)
 	silentAt := heard.Add(config.PingInterval + reportSilenceAfter)
 	silent := !c.pending && now >= silentAt
@@ -60,19 +62,19 @@ func (c *conn) checkTimeouts(now invitation.Time) invitation.Time {
 	case now >= next:
 		end = invitation.EndIdle
 	default:
-		next = invitation.Earliest(next, c.pingLocked(now))
+		next = mono.Earliest(next, c.pingLocked(now))
 		c.warnTokenExpiryLocked(now)
-		next = invitation.Earliest(next, c.token.nextCheck())
+		next = mono.Earliest(next, c.token.nextCheck())
 		if !silent {
 			next = min(next, silentAt)
 		}
 	}
 	if c.stalled {
-		next = invitation.Earliest(next, c.deadline)
+		next = mono.Earliest(next, c.deadline)
 	}
 	c.mu.Unlock()
 	if end != 0 {
-		c.finish(invitation.Ending{End: end}, "")
+		c.finish(protocol.Ending{End: end}, "")
 		return now.Add(config.CloseTimeout)
 	}
 	if silent {
@@ -84,7 +86,7 @@ func (c *conn) checkTimeouts(now invitation.Time) invitation.Time {
 // pingLocked sends a ping if one is due, and returns when the next one is. Input from the client does not postpone it,
 // because proxies close connections on which the node sends nothing. If the client has asked for it, a heartbeat frame
 // follows, because web pages cannot see pings.
-func (c *conn) pingLocked(now invitation.Time) invitation.Time {
+func (c *conn) pingLocked(now mono.Time) mono.Time {
 	interval := c.g.config.PingInterval
 	if due := c.lastPing.Add(interval); now < due {
 		return due
@@ -106,7 +108,7 @@ func (c *conn) pingLocked(now invitation.Time) invitation.Time {
 
 // Ping sends a ping to a WebSocket, and returns when its last frame came, on the gateway's clock. It returns the current
 // time for an in-process device, and 0 for a connection that has ended.
-func (g *Gateway) Ping(connection uint64) invitation.Time {
+func (g *Gateway) Ping(connection uint64) mono.Time {
 	now := g.now()
 	switch c := g.conns.get(connection).(type) {
 	case *Local:
@@ -117,7 +119,7 @@ func (g *Gateway) Ping(connection uint64) invitation.Time {
 		if !c.closing && !c.dead {
 			c.lastPing = now.Add(-g.config.PingInterval)
 			c.pingLocked(now)
-			return invitation.Time(c.lastFrameAt.Load())
+			return mono.Time(c.lastFrameAt.Load())
 		}
 	}
 	return 0
@@ -133,7 +135,7 @@ const reportSilenceAfter = 10 * time.Second
 // connection. [Backend.Detach] can still ask for the connection that has ended.
 func (g *Gateway) Silence(connection uint64) time.Duration {
 	if c, ok := g.conns.get(connection).(*conn); ok {
-		if d := g.now().Sub(invitation.Time(c.lastFrameAt.Load())); d > g.config.PingInterval+pongTime {
+		if d := g.now().Sub(mono.Time(c.lastFrameAt.Load())); d > g.config.PingInterval+pongTime {
 			return d
 		}
 	}

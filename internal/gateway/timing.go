@@ -7,6 +7,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -18,13 +20,13 @@ import (
 type timing struct {
 	seed      uint64
 	slots     []slot
-	durations [invitation.Requests][results]distribution // logins are at loginRequest
+	durations [protocol.Requests][results]distribution // logins are at loginRequest
 }
 
 // slot is a pending request.
 type slot struct {
 	tag   atomic.Uint64 // a hash of the request; slotFree, or slotTaken while since is being set
-	since atomic.Int64  // when the request was received, an invitation.Time
+	since atomic.Int64  // when the request was received, an mono.Time
 }
 
 const (
@@ -38,7 +40,7 @@ const (
 
 // A login is measured as a request of the kind loginRequest with the id loginID. No real request has these values.
 const (
-	loginRequest = invitation.NoRequest
+	loginRequest = protocol.NoRequest
 	loginID      = 0
 )
 
@@ -94,7 +96,7 @@ func mix(x uint64) uint64 {
 }
 
 // begin starts to measure a request. A repeated request counts from the first time.
-func (t *timing) begin(conn, request uint64, now invitation.Time) {
+func (t *timing) begin(conn, request uint64, now mono.Time) {
 	near, tag := t.find(conn, request)
 	var take *slot
 	var had uint64
@@ -120,14 +122,14 @@ func (t *timing) begin(conn, request uint64, now invitation.Time) {
 }
 
 // end records the duration of a request.
-func (t *timing) end(conn, id uint64, request invitation.Request, r result, now func() invitation.Time) {
+func (t *timing) end(conn, id uint64, request protocol.Request, r result, now func() mono.Time) {
 	near, tag := t.find(conn, id)
 	for i := range near {
 		s := &near[i]
 		if s.tag.Load() != tag {
 			continue
 		}
-		since := invitation.Time(s.since.Load())
+		since := mono.Time(s.since.Load())
 		if s.tag.CompareAndSwap(tag, slotFree) && int(request) < len(t.durations) {
 			t.durations[request][r].observe(now().Sub(since))
 		}
@@ -136,7 +138,7 @@ func (t *timing) end(conn, id uint64, request invitation.Request, r result, now 
 }
 
 // answered updates the metrics for the answer to a call.
-func (g *Gateway) answered(conn uint64, a *invitation.Answer) {
+func (g *Gateway) answered(conn uint64, a *protocol.Answer) {
 	g.stats.countAnswer(a)
 	if a.Request != loginRequest {
 		g.timing.end(conn, a.RequestID, a.Request, resultOf(a.Error), g.now)
@@ -181,8 +183,8 @@ var durationDesc = prometheus.NewDesc("ringfleet_gateway_request_seconds",
 // collect sends the histograms. Each kind of request has at least the histogram for the result ok.
 func (t *timing) collect(ch chan<- prometheus.Metric) {
 	for request := range t.durations {
-		name := invitation.Request(request).String()
-		if invitation.Request(request) == loginRequest {
+		name := protocol.Request(request).String()
+		if protocol.Request(request) == loginRequest {
 			name = "login"
 		}
 		for r := range results {

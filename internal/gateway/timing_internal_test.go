@@ -4,12 +4,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // measured returns the number of measured sends, and the sum of their durations.
 func measured(t *timing) (n uint64, took time.Duration) {
-	d := &t.durations[invitation.Send][resultOK]
+	d := &t.durations[protocol.Send][resultOK]
 	for i := range d.counts {
 		n += d.counts[i].Load()
 	}
@@ -19,8 +21,8 @@ func measured(t *timing) (n uint64, took time.Duration) {
 // TestTimingIsBounded: new requests replace the oldest unanswered requests, so the new requests are still measured.
 func TestTimingIsBounded(t *testing.T) {
 	timing := newTiming()
-	now := invitation.Time(1)
-	clock := func() invitation.Time { return now }
+	now := mono.Time(1)
+	clock := func() mono.Time { return now }
 	for i := range uint64(4 * slotCount) {
 		now++
 		timing.begin(i%100, i, now)
@@ -30,13 +32,13 @@ func TestTimingIsBounded(t *testing.T) {
 	}
 	now = now.Add(time.Millisecond)
 	for i := range uint64(100) {
-		timing.end(7, 1<<40+i, invitation.Send, resultOK, clock)
-		timing.end(7, 1<<40+i, invitation.Send, resultOK, clock) // a duplicate answer counts once
+		timing.end(7, 1<<40+i, protocol.Send, resultOK, clock)
+		timing.end(7, 1<<40+i, protocol.Send, resultOK, clock) // a duplicate answer counts once
 	}
 	if n, took := measured(&timing); n != 100 || took != 100*time.Millisecond || len(timing.slots) != slotCount {
 		t.Errorf("%d measured, %v, in %d slots", n, took, len(timing.slots))
 	}
-	timing.end(0, 0, invitation.Send, resultOK, clock) // it had to make room
+	timing.end(0, 0, protocol.Send, resultOK, clock) // it had to make room
 	if n, _ := measured(&timing); n != 100 {
 		t.Errorf("%d measured", n)
 	}
@@ -50,7 +52,7 @@ func TestTimingKeepsWhatFits(t *testing.T) {
 		timing.begin(i, 1, 1)
 	}
 	for i := range uint64(busy) {
-		timing.end(i, 1, invitation.Send, resultOK, func() invitation.Time { return 2 })
+		timing.end(i, 1, protocol.Send, resultOK, func() mono.Time { return 2 })
 	}
 	if n, _ := measured(&timing); n < busy*99/100 {
 		t.Errorf("%d of %d were measured", n, busy)
@@ -62,7 +64,7 @@ func TestTimingOfARepeat(t *testing.T) {
 	timing := newTiming()
 	timing.begin(1, 2, 10)
 	timing.begin(1, 2, 20)
-	timing.end(1, 2, invitation.Send, resultOK, func() invitation.Time { return 25 })
+	timing.end(1, 2, protocol.Send, resultOK, func() mono.Time { return 25 })
 	if n, took := measured(&timing); n != 1 || took != 15 {
 		t.Errorf("%d measured, %v", n, took)
 	}
@@ -71,12 +73,12 @@ func TestTimingOfARepeat(t *testing.T) {
 // TestTimingAllocatesNothing: timing must not allocate, because it runs for each request.
 func TestTimingAllocatesNothing(t *testing.T) {
 	timing := newTiming()
-	now := invitation.Time(0)
-	clock := func() invitation.Time { return now }
+	now := mono.Time(0)
+	clock := func() mono.Time { return now }
 	if n := testing.AllocsPerRun(1000, func() {
 		now++
 		timing.begin(1, uint64(now), now)
-		timing.end(1, uint64(now), invitation.Send, resultOK, clock)
+		timing.end(1, uint64(now), protocol.Send, resultOK, clock)
 	}); n != 0 {
 		t.Errorf("%v allocations", n)
 	}

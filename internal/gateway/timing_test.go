@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -26,18 +27,18 @@ func TestDurations(t *testing.T) {
 		w.backend.mu.Lock()
 		w.backend.echo = false
 		w.backend.mu.Unlock()
-		c.call(invitation.Call{Request: invitation.Query, RequestID: 5})
-		if err := l.Say(invitation.Up{Call: &invitation.Call{Request: invitation.Query, RequestID: 5}}); err != nil {
+		c.call(protocol.Call{Request: protocol.Query, RequestID: 5})
+		if err := l.Say(protocol.Up{Call: &protocol.Call{Request: protocol.Query, RequestID: 5}}); err != nil {
 			t.Fatal(err)
 		}
 		synctest.Wait()
 		time.Sleep(300 * time.Millisecond)
 		for id := range uint64(2) {
-			w.g.Deliver(id+1, invitation.Down{Answer: &invitation.Answer{Request: invitation.Query, RequestID: 5}})
+			w.g.Deliver(id+1, protocol.Down{Answer: &protocol.Answer{Request: protocol.Query, RequestID: 5}})
 			// the answer to a repeated request
-			w.g.Deliver(id+1, invitation.Down{Answer: &invitation.Answer{Request: invitation.Query, RequestID: 5}})
+			w.g.Deliver(id+1, protocol.Down{Answer: &protocol.Answer{Request: protocol.Query, RequestID: 5}})
 			// the answer to a request that was made elsewhere
-			w.g.Deliver(id+1, invitation.Down{Answer: &invitation.Answer{Request: invitation.Query, RequestID: 6}})
+			w.g.Deliver(id+1, protocol.Down{Answer: &protocol.Answer{Request: protocol.Query, RequestID: 6}})
 		}
 		c.call(send(7, "never"))
 		time.Sleep(2 * time.Second)
@@ -60,12 +61,12 @@ func TestDurationsOfLogins(t *testing.T) {
 		c := w.connect(wire.Binary)
 		c.send(loginFrame("alice", ""))
 		c.checkEnd(invitation.EndOverloaded)
-		if _, err := w.g.Open(invitation.Login{User: "bob", Device: "desk"}, hear(func(invitation.Down) {})); err == nil {
+		if _, err := w.g.Open(invitation.Login{User: "bob", Device: "desk"}, hear(func(protocol.Down) {})); err == nil {
 			t.Error("it was let in")
 		}
 		w.backend.fail(nil, nil)
 		w.online("carol")
-		if !w.g.Deliver(3, invitation.Down{Welcome: &invitation.Welcome{Stamp: 99}}) {
+		if !w.g.Deliver(3, protocol.Down{Welcome: &protocol.Welcome{Stamp: 99}}) {
 			t.Error("carol has another connection")
 		}
 		synctest.Wait()

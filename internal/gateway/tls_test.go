@@ -11,6 +11,7 @@ import (
 
 	"github.com/gobwas/ws"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/verify/testcert"
 	"github.com/ringfleet/ringfleet/internal/wire"
@@ -161,7 +162,7 @@ func TestTLSEndsWithAlert(t *testing.T) {
 	tap := new(wiretap)
 	w := secureLoopback(t, tls.VersionTLS13, nil, tap.wrap)
 	c := w.online("alice")
-	w.g.Deliver(1, invitation.Down{Ending: &invitation.Ending{End: invitation.EndLoggedOut}})
+	w.g.Deliver(1, protocol.Down{Ending: &protocol.Ending{End: invitation.EndLoggedOut}})
 	c.receive()
 	f, err := c.frame()
 	if err != nil {

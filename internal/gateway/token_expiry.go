@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -20,11 +22,11 @@ const maxLifetime = 100 * 365 * 24 * time.Hour
 // tokenExpiry is when a connection's token expires. It is nil for a token that has neither an expiry nor a session. Its
 // methods need conn.mu.
 type tokenExpiry struct {
-	session  string          // see auth.Identity; constant
-	expires  invitation.Time // 0: never
-	warn     invitation.Time // when to warn the client, or to call Config.Refresh; 0: that is done
-	renewed  invitation.Time // when the last new token was received
-	renewing bool            // the authenticator is checking a new token
+	session  string    // see auth.Identity; constant
+	expires  mono.Time // 0: never
+	warn     mono.Time // when to warn the client, or to call Config.Refresh; 0: that is done
+	renewed  mono.Time // when the last new token was received
+	renewing bool      // the authenticator is checking a new token
 }
 
 // setTokenExpiryLocked sets when the token expires. The zero time stands for never.
@@ -65,7 +67,7 @@ func (c *conn) session() string {
 }
 
 // nextCheck returns when the next warning or the expiry is due; 0: never.
-func (l *tokenExpiry) nextCheck() invitation.Time {
+func (l *tokenExpiry) nextCheck() mono.Time {
 	switch {
 	case l == nil:
 		return 0
@@ -76,12 +78,12 @@ func (l *tokenExpiry) nextCheck() invitation.Time {
 }
 
 // expired reports whether the token has expired.
-func (l *tokenExpiry) expired(now invitation.Time) bool {
+func (l *tokenExpiry) expired(now mono.Time) bool {
 	return l != nil && l.expires != 0 && now >= l.expires
 }
 
 // remaining returns the time until the token expires; 0 if it does not.
-func (l *tokenExpiry) remaining(now invitation.Time) time.Duration {
+func (l *tokenExpiry) remaining(now mono.Time) time.Duration {
 	if l == nil || l.expires == 0 {
 		return 0
 	}
@@ -90,7 +92,7 @@ func (l *tokenExpiry) remaining(now invitation.Time) time.Duration {
 
 // warnTokenExpiryLocked sends one warning to the client, when it is due. If the program renews the identity, it asks
 // the program instead.
-func (c *conn) warnTokenExpiryLocked(now invitation.Time) {
+func (c *conn) warnTokenExpiryLocked(now mono.Time) {
 	l := c.token
 	if l == nil || l.warn == 0 || now < l.warn {
 		return
@@ -209,7 +211,7 @@ func (c *conn) checkSoonLocked() {
 // only a login applies them.
 func (c *conn) reconnectIfChanged(who auth.Identity) {
 	if who.Session != c.session() || !c.hasLimits(c.g.limitsOf(who.User, who.Limits)) {
-		c.finish(invitation.Ending{End: invitation.EndShutdown}, "")
+		c.finish(protocol.Ending{End: invitation.EndShutdown}, "")
 	}
 }
 
@@ -219,6 +221,6 @@ func (c *conn) recoverRenewal() {
 		c.g.stats.panics.Add(1)
 		c.g.sampledLog.Log(slog.LevelError, "panic", "panic while checking a token", slog.Uint64("conn", c.id),
 			slog.Any("panic", fault), slog.String("stack", string(debug.Stack())))
-		c.finish(invitation.Ending{End: invitation.EndInternal}, "")
+		c.finish(protocol.Ending{End: invitation.EndInternal}, "")
 	}
 }

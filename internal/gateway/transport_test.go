@@ -20,6 +20,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -120,7 +121,7 @@ func manyAtOnce(w *world) {
 				c := w.online(invitation.User(fmt.Sprintf("u%d.%d", i, j)))
 				for range 10 {
 					c.call(send(1, "bob"))
-					c.call(invitation.Call{Request: invitation.Query, RequestID: 1})
+					c.call(protocol.Call{Request: protocol.Query, RequestID: 1})
 				}
 				for range 20 {
 					c.answer(1)

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/sys/web/sharedport"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -30,8 +31,8 @@ type backend struct {
 
 	mu        sync.Mutex
 	log       []string // "attach 1 alice/phone", "say 1 send", "say 1 word SEEN", "detach 1"
-	ups       []invitation.Up
-	talks     []*invitation.Talk
+	ups       []protocol.Up
+	talks     []*protocol.Talk
 	attachErr error
 	sayErr    error
 }
@@ -43,11 +44,11 @@ func (b *backend) Attach(conn uint64, login invitation.Login) error {
 	if b.attachErr != nil {
 		return b.attachErr
 	}
-	go b.g.Deliver(conn, invitation.Down{Welcome: &invitation.Welcome{Stamp: conn}})
+	go b.g.Deliver(conn, protocol.Down{Welcome: &protocol.Welcome{Stamp: conn}})
 	return nil
 }
 
-func (b *backend) Say(conn uint64, _ invitation.User, _ invitation.Device, up invitation.Up) error {
+func (b *backend) Say(conn uint64, _ invitation.User, _ invitation.Device, up protocol.Up) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.ups = append(b.ups, up)
@@ -60,14 +61,14 @@ func (b *backend) Say(conn uint64, _ invitation.User, _ invitation.Device, up in
 		b.log = append(b.log, fmt.Sprintf("say %d logout", conn))
 	}
 	if b.sayErr == nil && b.echo && up.Call != nil {
-		go b.g.Deliver(conn, invitation.Down{
-			Answer: &invitation.Answer{Request: up.Call.Request, RequestID: up.Call.RequestID},
+		go b.g.Deliver(conn, protocol.Down{
+			Answer: &protocol.Answer{Request: up.Call.Request, RequestID: up.Call.RequestID},
 		})
 	}
 	return b.sayErr
 }
 
-func (b *backend) Talk(conn uint64, _ invitation.User, _ invitation.Device, t *invitation.Talk) error {
+func (b *backend) Talk(conn uint64, _ invitation.User, _ invitation.Device, t *protocol.Talk) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.talks = append(b.talks, t)

@@ -11,6 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/lease"
 	"github.com/ringfleet/ringfleet/internal/core/pace"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc/ask"
@@ -24,10 +25,10 @@ func (n *Node) newHomes() *homes.Host {
 		Observer: observer{n.metrics.invitations, n}, Expired: n.expired, Awaited: n.markMoving,
 		MoveDone: func(returned bool) { n.balancer.onMoved(returned) },
 		SendAway: func(conn uint64) { n.gateway.End(conn) },
-		Query: func(d facts.Device, conn uint64, a *invitation.Answer) {
-			n.gateway.LookUp(conn, d.User, a, func() *invitation.Answer {
+		Query: func(d facts.Device, conn uint64, a *protocol.Answer) {
+			n.gateway.LookUp(conn, d.User, a, func() *protocol.Answer {
 				answer := n.users.Answer(d, a)
-				n.tracer.ToDevice(conn, &invitation.Down{Answer: answer})
+				n.tracer.ToDevice(conn, &protocol.Down{Answer: answer})
 				return answer
 			})
 		},
@@ -95,7 +96,7 @@ func (b backend) Attach(conn uint64, login invitation.Login) error {
 }
 
 // Say implements gateway.Backend.
-func (b backend) Say(conn uint64, user invitation.User, device invitation.Device, up invitation.Up) error {
+func (b backend) Say(conn uint64, user invitation.User, device invitation.Device, up protocol.Up) error {
 	b.node.tracer.FromDevice(conn, user, device, &up)
 	return b.node.homes.FromDevice(facts.Device{User: user, Name: device}, conn, up)
 }
@@ -152,7 +153,7 @@ func (n network) Send(m *facts.Message) {
 }
 
 // Device implements homes.Network.
-func (n network) Device(conn uint64, down *invitation.Down) {
+func (n network) Device(conn uint64, down *protocol.Down) {
 	if w := down.Welcome; w != nil {
 		w.Adds = w.MaxMembers > 0
 	}

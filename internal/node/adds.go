@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -18,9 +19,9 @@ import (
 
 // Add is the optional method of gateway.Backend for adds.
 func (b backend) Add(
-	ctx context.Context, user invitation.User, device invitation.Device, add *invitation.Add,
-	prepared *invitation.Addition, why invitation.Cause,
-) (*invitation.Notice, error) {
+	ctx context.Context, user invitation.User, device invitation.Device, add *protocol.Add,
+	prepared *protocol.Addition, why invitation.Cause,
+) (*protocol.Notice, error) {
 	n := b.node
 	if add.Cancel {
 		if err := n.homes.WithdrawAdd(ctx, facts.Device{User: user, Name: device}, add); err != nil {
@@ -56,12 +57,12 @@ func (b backend) Add(
 }
 
 // callerNotice returns what an AddState says about an invitation, or nil for nil.
-func callerNotice(i *apipb.Invitation) *invitation.Notice {
+func callerNotice(i *apipb.Invitation) *protocol.Notice {
 	id, err := invitation.ParseID(i.GetId())
 	if err != nil {
 		return nil
 	}
-	return &invitation.Notice{
+	return &protocol.Notice{
 		ID: id, Side: invitation.Caller, Peer: invitation.User(i.GetCallee()), Response: i.GetResponse(),
 		Local: invitation.LocalState(i.GetLocalState()), Code: uint8(i.GetLocalError()),
 		Reason: invitation.Reason(i.GetReason()),

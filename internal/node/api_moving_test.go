@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
@@ -38,7 +39,7 @@ func lookUpWhileCallerMoves(t *testing.T, owner string, grace time.Duration) {
 	caller := userOn(t, nodes[0], owner)
 	phone := openRaw(t, nodes[0], caller, "phone")
 	stamp := phone.next().Welcome.Stamp
-	send := invitation.Call{Request: invitation.Send, Key: "taxi", Callee: "bob"}
+	send := protocol.Call{Request: protocol.Send, Key: "taxi", Callee: "bob"}
 	phone.request(send)
 	id := phone.answer().ID
 	expect := func(when, want string) {
@@ -61,7 +62,7 @@ func lookUpWhileCallerMoves(t *testing.T, owner string, grace time.Duration) {
 		expect("during the move to "+node.Name(), "unavailable")
 	}
 
-	send.Resumed = &invitation.Resumed{Local: invitation.LocalSentToRemote, Remaining: time.Minute}
+	send.Resumed = &protocol.Resumed{Local: invitation.LocalSentToRemote, Remaining: time.Minute}
 	phone.request(send)
 	expect("after the moves", "")
 
@@ -80,7 +81,7 @@ func TestAPIDoesNotWaitForAnInvitationOfALostNode(t *testing.T) {
 
 		phone := openRaw(t, a, userOn(t, a, "b"), "phone")
 		phone.next()
-		phone.request(invitation.Call{Request: invitation.Send, Key: "taxi", Callee: "bob"})
+		phone.request(protocol.Call{Request: protocol.Send, Key: "taxi", Callee: "bob"})
 		request := &apipb.GetInvitationRequest{InvitationId: phone.answer().ID.String()}
 		time.Sleep(time.Second)
 		f.Kill("a")

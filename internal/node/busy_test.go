@@ -13,6 +13,7 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
@@ -281,7 +282,7 @@ func TestBusyAfterCrash(t *testing.T) {
 		} {
 			bob := invitation.User("bob " + name)
 			crashed := openRaw(t, first, bob, "crashed")
-			crashed.say(invitation.Up{Busy: &invitation.Busy{For: time.Hour, Response: "later"}})
+			crashed.say(protocol.Up{Busy: &invitation.Busy{For: time.Hour, Response: "later"}})
 			time.Sleep(time.Second)
 			_ = crashed.link.Close()
 			restarted := dial(t, last, client.Options{User: bob})
@@ -313,7 +314,7 @@ func TestBusyOfConnectedDevice(t *testing.T) {
 		alice := dial(t, first, client.Options{User: "alice"})
 		for bob, want := range map[invitation.User]string{"silent": "", "repeats": "later"} {
 			phone, tablet := openRaw(t, first, bob, "phone"), dial(t, last, client.Options{User: bob})
-			busy := invitation.Up{Busy: &invitation.Busy{For: time.Hour, Response: "later"}}
+			busy := protocol.Up{Busy: &invitation.Busy{For: time.Hour, Response: "later"}}
 			phone.say(busy)
 			time.Sleep(time.Second)
 			_ = tablet.SetBusy(0, "")

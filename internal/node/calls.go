@@ -6,6 +6,7 @@ import (
 	"github.com/ringfleet/ringfleet/actors/homes"
 	"github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -86,14 +87,14 @@ func (n *Node) memberChanged(e *call.MemberEvent) {
 }
 
 // Talk is the optional method of gateway.Backend for calls.
-func (b backend) Talk(conn uint64, user invitation.User, device invitation.Device, t *invitation.Talk) error {
-	return b.node.homes.FromDevice(facts.Device{User: user, Name: device}, conn, invitation.Up{Talk: t})
+func (b backend) Talk(conn uint64, user invitation.User, device invitation.Device, t *protocol.Talk) error {
+	return b.node.homes.FromDevice(facts.Device{User: user, Name: device}, conn, protocol.Up{Talk: t})
 }
 
 // PrepareAdd is the optional method of gateway.Backend for group calls.
 func (b backend) PrepareAdd(
-	ctx context.Context, user invitation.User, device invitation.Device, send *invitation.Call,
-) (*invitation.Addition, invitation.Cause) {
+	ctx context.Context, user invitation.User, device invitation.Device, send *protocol.Call,
+) (*protocol.Addition, invitation.Cause) {
 	a, why, err := b.node.users.PrepareDeviceAdd(ctx, facts.Device{User: user, Name: device}, send)
 	if err != nil {
 		return nil, invitation.NodeBusy

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -81,8 +82,8 @@ func TestAnEarlyInvitationBeginsNoSecondCall(t *testing.T) {
 			m.must(dan.link.Close())
 			m.open("dan", "a")
 			in := m.ringing("dan")
-			leg := invitation.Leg{LegID: 5, Side: invitation.Caller, Peer: "ben", Answered: true}
-			leg.Group = &invitation.LegGroup{Name: "stand-up"}
+			leg := protocol.Leg{LegID: 5, Side: invitation.Caller, Peer: "ben", Answered: true}
+			leg.Group = &protocol.LegGroup{Name: "stand-up"}
 			leg.ID = m.invite(ann, openSend("ben"))
 			ann.report(leg)
 			m.wait(2 * time.Second)
@@ -192,8 +193,8 @@ func TestTicketOfAnEarlierCallEndsNoLaterCall(t *testing.T) {
 		m.hangUp("ann")
 		m.must(m.apps["ann"].Close())
 		ann := m.modify("ann", "phone", 0)
-		old := invitation.Leg{LegID: 4, Side: invitation.Caller, Peer: "dan", Answered: true}
-		old.Group = &invitation.LegGroup{Name: "stand-up"}
+		old := protocol.Leg{LegID: 4, Side: invitation.Caller, Peer: "dan", Answered: true}
+		old.Group = &protocol.LegGroup{Name: "stand-up"}
 		old.ID = m.invite(ann, openSend("dan"))
 		ann.report(old)
 		m.wait(10 * time.Second)
@@ -204,7 +205,7 @@ func TestTicketOfAnEarlierCallEndsNoLaterCall(t *testing.T) {
 		m.wait(2 * time.Minute)
 
 		m.id = invitation.NewID("ann", "phone", "stand-up").String()
-		leg := invitation.Leg{LegID: 5, Side: invitation.Caller, Peer: "ben", Answered: true, Group: old.Group}
+		leg := protocol.Leg{LegID: 5, Side: invitation.Caller, Peer: "ben", Answered: true, Group: old.Group}
 		leg.ID = m.invite(ann, openSend("ben"))
 		ann.report(leg)
 		m.wait(10 * time.Second)

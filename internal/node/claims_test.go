@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -24,7 +25,7 @@ type modifiedApp struct {
 // modify replaces the app on a user's phone, or adds another device.
 func (m *meeting) modify(user invitation.User, device invitation.Device, node int) *modifiedApp {
 	m.t.Helper()
-	d := &rawDevice{t: m.t, received: make(chan invitation.Down, 1024)}
+	d := &rawDevice{t: m.t, received: make(chan protocol.Down, 1024)}
 	link, err := m.Nodes()[node].Dial(m.t.Context(), invitation.Login{User: user, Device: device, Groups: true}, d)
 	m.must(err)
 	d.link = link
@@ -34,9 +35,9 @@ func (m *meeting) modify(user invitation.User, device invitation.Device, node in
 }
 
 // send repeats a send while the node is unavailable, as an SDK does.
-func (a *modifiedApp) send(send invitation.Call) *invitation.Answer {
+func (a *modifiedApp) send(send protocol.Call) *protocol.Answer {
 	a.t.Helper()
-	send.Request = invitation.Send
+	send.Request = protocol.Send
 	for range 20 {
 		a.request(send)
 		if answer := a.answer(); answer.Error != invitation.Unavailable {
@@ -48,13 +49,13 @@ func (a *modifiedApp) send(send invitation.Call) *invitation.Answer {
 	return nil
 }
 
-func (a *modifiedApp) report(leg invitation.Leg) {
+func (a *modifiedApp) report(leg protocol.Leg) {
 	leg.Joinable, leg.KeepsTicket = true, true
-	a.say(invitation.Up{Talk: &invitation.Talk{Leg: &leg}})
+	a.say(protocol.Up{Talk: &protocol.Talk{Leg: &leg}})
 }
 
 // views returns the views of legs that have arrived since the last call.
-func (a *modifiedApp) views() (all []*invitation.LegView) {
+func (a *modifiedApp) views() (all []*protocol.LegView) {
 	for len(a.received) > 0 {
 		if t := (<-a.received).Talk; t != nil && t.View != nil {
 			all = append(all, t.View)
@@ -71,14 +72,14 @@ func (a *modifiedApp) expectEnd() {
 }
 
 // openSend is a send of ann's open call.
-func openSend(callee invitation.User) invitation.Call {
-	return invitation.Call{
-		Key: "to-" + string(callee), Group: "stand-up", Callee: callee, Adds: &invitation.Addition{Open: true},
+func openSend(callee invitation.User) protocol.Call {
+	return protocol.Call{
+		Key: "to-" + string(callee), Group: "stand-up", Callee: callee, Adds: &protocol.Addition{Open: true},
 	}
 }
 
 // beginStandUp lets ann begin an open call in which ben and cat talk.
-func (m *meeting) beginStandUp() (ann *modifiedApp, leg invitation.Leg) {
+func (m *meeting) beginStandUp() (ann *modifiedApp, leg protocol.Leg) {
 	m.t.Helper()
 	m.hangUp("ann")
 	m.must(m.apps["ann"].Close())
@@ -87,9 +88,9 @@ func (m *meeting) beginStandUp() (ann *modifiedApp, leg invitation.Leg) {
 	for _, callee := range []invitation.User{"ben", "cat"} {
 		id := m.invite(ann, openSend(callee))
 		if callee == "ben" {
-			leg = invitation.Leg{
+			leg = protocol.Leg{
 				ID: id, LegID: 5, Side: invitation.Caller, Peer: "ben", Answered: true,
-				Group: &invitation.LegGroup{Name: "stand-up"},
+				Group: &protocol.LegGroup{Name: "stand-up"},
 			}
 			ann.report(leg)
 		}
@@ -100,7 +101,7 @@ func (m *meeting) beginStandUp() (ann *modifiedApp, leg invitation.Leg) {
 }
 
 // invite sends an invitation, lets the callee's SDK accept it, and confirms that.
-func (m *meeting) invite(from *modifiedApp, send invitation.Call) invitation.ID {
+func (m *meeting) invite(from *modifiedApp, send protocol.Call) invitation.ID {
 	m.t.Helper()
 	answer := from.send(send)
 	if answer.Error != invitation.OK {
@@ -114,18 +115,18 @@ func (m *meeting) invite(from *modifiedApp, send invitation.Call) invitation.ID 
 }
 
 func (a *modifiedApp) confirm(id invitation.ID) {
-	a.say(invitation.Up{Word: &invitation.Word{
+	a.say(protocol.Up{Word: &invitation.Word{
 		ID: id, Side: invitation.Caller, Kind: invitation.WordConfirmed, Named: "phone",
 	}})
 }
 
-func (m *meeting) leave(a *modifiedApp, leg invitation.Leg) {
-	leg.End = &invitation.CallEnd{Reason: invitation.CallHungUp, By: leg.Side}
+func (m *meeting) leave(a *modifiedApp, leg protocol.Leg) {
+	leg.End = &protocol.CallEnd{Reason: invitation.CallHungUp, By: leg.Side}
 	a.report(leg)
 	m.wait(10 * time.Second)
 }
 
-func (m *meeting) expectRejected(a *modifiedApp, send invitation.Call) {
+func (m *meeting) expectRejected(a *modifiedApp, send protocol.Call) {
 	m.t.Helper()
 	if answer := a.send(send); answer.Refusal == nil || answer.Refusal.Cause != invitation.NoSuchCall {
 		m.t.Errorf("the send has the answer %+v, want the cause NO_SUCH_CALL", answer)
@@ -168,7 +169,7 @@ func TestOpenCallCannotBeginTwice(t *testing.T) {
 		m.leave(ann, leg)
 		leg.ID, leg.LegID = invitation.NewID("ann", "phone", "made up"), 6
 		ann.report(leg)
-		m.expectRejected(ann, invitation.Call{Key: "add", Callee: "dan", Adds: &invitation.Addition{To: leg.ID}})
+		m.expectRejected(ann, protocol.Call{Key: "add", Callee: "dan", Adds: &protocol.Addition{To: leg.ID}})
 		m.expectUndisturbed("ben", "cat")
 	})
 	runMeeting(t, "while the members are away", func(m *meeting) {
@@ -218,9 +219,9 @@ func TestOpenCallCannotBeginTwice(t *testing.T) {
 func TestForgedTicketDoesNotBuildACallInProgressAgain(t *testing.T) {
 	forge := func(m *meeting, a *modifiedApp, peer invitation.User) {
 		id := invitation.NewID("ann", "phone", "stand-up")
-		leg := invitation.Leg{
+		leg := protocol.Leg{
 			ID: invitation.NewID("ann", "phone", "forged"), LegID: 7, Side: invitation.Caller, Peer: peer, Answered: true,
-			Group: &invitation.LegGroup{ID: id, Users: []invitation.User{peer}},
+			Group: &protocol.LegGroup{ID: id, Users: []invitation.User{peer}},
 		}
 		own := ticket.Member{User: a.user, LegID: leg.LegID, Stay: uint64(time.Now().UnixMilli()), Status: ticket.Seated}
 		group := &ticket.Group{Charter: ticket.Charter{ID: id, Caller: "ann", Started: 1}, Members: []ticket.Member{own}}
@@ -273,7 +274,7 @@ func TestRepeatedSendOfAnOpenCallGivesTheSameCall(t *testing.T) {
 	runMeeting(t, "at another node", func(m *meeting) {
 		m.beginStandUp()
 		ann, send := m.modify("ann", "phone", 2), openSend("dan")
-		send.Resumed = &invitation.Resumed{}
+		send.Resumed = &protocol.Resumed{}
 		m.invite(ann, send)
 		m.wait(2 * time.Second)
 		m.same("the id", m.legs["dan"].GroupID().String(), m.id)
@@ -288,7 +289,7 @@ func TestRepeatedSendOfAnOpenCallGivesTheSameCall(t *testing.T) {
 }
 
 // handOver lets cat and dan take over the call of ann and ben, and returns the leg that ann had.
-func (m *meeting) handOver() invitation.Leg {
+func (m *meeting) handOver() protocol.Leg {
 	m.t.Helper()
 	id := m.legs["ann"].ID()
 	for _, user := range []invitation.User{"cat", "dan"} {
@@ -297,10 +298,10 @@ func (m *meeting) handOver() invitation.Leg {
 	}
 	m.hangUp("ann")
 	m.hangUp("ben")
-	return invitation.Leg{ID: id, LegID: 5, Side: invitation.Caller, Peer: "ben", PeerDevice: "phone", Answered: true}
+	return protocol.Leg{ID: id, LegID: 5, Side: invitation.Caller, Peer: "ben", PeerDevice: "phone", Answered: true}
 }
 
-func calleeOf(leg invitation.Leg) invitation.Leg {
+func calleeOf(leg protocol.Leg) protocol.Leg {
 	leg.LegID, leg.Side, leg.Peer = leg.LegID+1, invitation.Callee, "ann"
 	return leg
 }
@@ -330,8 +331,8 @@ func TestFirstTwoUsersCannotBeginTheirCallAgain(t *testing.T) {
 	runMeeting(t, "by the same key", func(m *meeting) {
 		m.hangUp("ann")
 		m.must(m.apps["ann"].Close())
-		ann, send := m.modify("ann", "phone", 0), invitation.Call{Key: "key", Callee: "ben"}
-		leg := invitation.Leg{LegID: 5, Side: invitation.Caller, Peer: "ben", PeerDevice: "phone", Answered: true}
+		ann, send := m.modify("ann", "phone", 0), protocol.Call{Key: "key", Callee: "ben"}
+		leg := protocol.Leg{LegID: 5, Side: invitation.Caller, Peer: "ben", PeerDevice: "phone", Answered: true}
 		leg.ID = m.invite(ann, send)
 		ann.report(leg)
 		m.wait(10 * time.Second)

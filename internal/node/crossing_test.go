@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -39,11 +40,11 @@ type distantReceiver struct {
 	client.Receiver
 	one   sync.Mutex // held while one is received
 	mu    sync.Mutex // guards queue
-	queue []invitation.Down
+	queue []protocol.Down
 }
 
 // Receive implements client.Receiver.
-func (r *distantReceiver) Receive(down invitation.Down) {
+func (r *distantReceiver) Receive(down protocol.Down) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.queue = append(r.queue, down)

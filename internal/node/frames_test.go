@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -19,7 +20,7 @@ type answerCounter struct {
 
 func (*answerCounter) Lost(error) {}
 
-func (c *answerCounter) Receive(down invitation.Down) {
+func (c *answerCounter) Receive(down protocol.Down) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if down.Answer != nil {
@@ -35,7 +36,7 @@ func (c *answerCounter) count(code invitation.CallError) int {
 
 // flood logs a user in, calls before, and sends the same request n times without waiting for answers.
 func flood(
-	t *testing.T, node *ringfleet.Node, user invitation.User, n int, call invitation.Call, before func(),
+	t *testing.T, node *ringfleet.Node, user invitation.User, n int, call protocol.Call, before func(),
 ) *answerCounter {
 	t.Helper()
 	answers := &answerCounter{codes: map[invitation.CallError]int{}}
@@ -48,7 +49,7 @@ func flood(
 	for i := range n {
 		numbered := call
 		numbered.RequestID = uint64(i + 1)
-		if err := link.Say(invitation.Up{Call: &numbered}); err != nil {
+		if err := link.Say(protocol.Up{Call: &numbered}); err != nil {
 			t.Fatal(err)
 		}
 		synctest.Wait()
@@ -62,7 +63,7 @@ func TestLookupsOfUnknownIDsAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a := fleetOfThree(t)
 		eve := userOn(t, a, "b")
-		query := invitation.Call{Request: invitation.Query, ID: invitation.NewID("x", "y", "z")}
+		query := protocol.Call{Request: protocol.Query, ID: invitation.NewID("x", "y", "z")}
 		answers := flood(t, a, eve, 1_000, query, func() { f.Links.Cut("a", "b") })
 		if got := answers.count(invitation.Unavailable); got != 1_000-256 {
 			t.Errorf("%d of 1,000 queries were rejected at once, want all above 256", got)
@@ -86,7 +87,7 @@ func TestSendsThatWaitForMayInviteAreBoundedInProcess(t *testing.T) {
 				return false, nil
 			},
 		})
-		answers := flood(t, node, "eve", 1_500, invitation.Call{Request: invitation.Send, Key: "k", Callee: "bob"}, func() {})
+		answers := flood(t, node, "eve", 1_500, protocol.Call{Request: protocol.Send, Key: "k", Callee: "bob"}, func() {})
 		if got := answers.count(invitation.Unavailable); got != 1_500-1_024 {
 			t.Errorf("%d of 1,500 sends were rejected at once, want all above 1,024", got)
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/cluster/placement"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -19,13 +20,13 @@ func TestReturningCallerGetsTheStoredOutcome(t *testing.T) {
 	callCluster(t, func(t *testing.T, _ *fleet, b *backEnd, nodes []*ringfleet.Node) {
 		alice, bob := openRaw(t, nodes[0], "alice", "d"), openRaw(t, nodes[1], "bob", "d")
 		login := invitation.Login{User: "alice", Device: "d", Resume: true, Stamp: alice.next().Welcome.Stamp}
-		send := invitation.Call{Request: invitation.Send, Key: "k", Callee: "bob"}
+		send := protocol.Call{Request: protocol.Send, Key: "k", Callee: "bob"}
 		alice.request(send)
 		id := bob.notice().ID
 		_ = alice.link.Close()
-		bob.request(invitation.Call{Request: invitation.Refuse, ID: id})
+		bob.request(protocol.Call{Request: protocol.Refuse, ID: id})
 		bob.answer()
-		bob.say(invitation.Up{Word: &invitation.Word{
+		bob.say(protocol.Up{Word: &invitation.Word{
 			ID: id, Side: invitation.Callee, Kind: invitation.WordDone, Remote: invitation.RemoteRefused,
 		}})
 		time.Sleep(time.Second)
@@ -34,7 +35,7 @@ func TestReturningCallerGetsTheStoredOutcome(t *testing.T) {
 		time.Sleep(150 * time.Second)
 
 		alice = loginRaw(t, nodes[1], login)
-		send.Resumed = &invitation.Resumed{Local: invitation.LocalReceivedByRemote, Remaining: time.Millisecond}
+		send.Resumed = &protocol.Resumed{Local: invitation.LocalReceivedByRemote, Remaining: time.Millisecond}
 		alice.request(send)
 		n := alice.notice()
 		for !n.Local.Terminal() {
@@ -62,16 +63,16 @@ func TestReturningCallerGetsTheStoredOutcome(t *testing.T) {
 func TestStoredAcceptIsNotReplayed(t *testing.T) {
 	callCluster(t, func(t *testing.T, _ *fleet, _ *backEnd, nodes []*ringfleet.Node) {
 		alice, bob := openRaw(t, nodes[0], "alice", "d"), openRaw(t, nodes[1], "bob", "d")
-		send := invitation.Call{Request: invitation.Send, Key: "k", Callee: "bob"}
+		send := protocol.Call{Request: protocol.Send, Key: "k", Callee: "bob"}
 		alice.request(send)
 		id := bob.notice().ID
 		report := func(d *rawDevice, w invitation.Word) {
 			time.Sleep(time.Second)
 			w.ID = id
-			d.say(invitation.Up{Word: &w})
+			d.say(protocol.Up{Word: &w})
 			synctest.Wait()
 		}
-		bob.request(invitation.Call{Request: invitation.Accept, ID: id})
+		bob.request(protocol.Call{Request: protocol.Accept, ID: id})
 		confirm := invitation.Word{Side: invitation.Caller, Kind: invitation.WordConfirmed, Named: "d"}
 		report(alice, confirm)
 		report(bob, invitation.Word{Side: invitation.Callee, Kind: invitation.WordDone, Remote: invitation.RemoteAccepted})
@@ -113,14 +114,14 @@ func TestGuessIsSentOnlyWithoutABetterOutcome(t *testing.T) {
 			user := invitation.User(fmt.Sprint("caller", n))
 			if owner, _ := table.Owner(invitation.ShardOf(user)); owner == "c" {
 				caller = openRaw(t, nodes[0], user, "d")
-				caller.request(invitation.Call{Request: invitation.Send, Key: "k", Callee: "bob"})
+				caller.request(protocol.Call{Request: protocol.Send, Key: "k", Callee: "bob"})
 				id = caller.answer().ID
 				calls++
 			}
 		}
 		time.Sleep(time.Second)
 		f.Links.Cut("a", "b")
-		caller.request(invitation.Call{Request: invitation.Cancel, ID: id})
+		caller.request(protocol.Call{Request: protocol.Cancel, ID: id})
 		time.Sleep(500 * time.Millisecond)
 		f.Kill("a")
 		time.Sleep(2 * time.Minute)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/node/askback"
 	"github.com/ringfleet/ringfleet/internal/node/meetings"
@@ -73,9 +74,9 @@ func (n *Node) newPlaces() *places.Places {
 
 // TrySend is the optional method of gateway.Backend. It costs a message to the home, which is worthwhile only if each
 // question takes a place, or if it causes an event.
-func (b backend) TrySend(user invitation.User, device invitation.Device, send *invitation.Call) invitation.Answer {
+func (b backend) TrySend(user invitation.User, device invitation.Device, send *protocol.Call) protocol.Answer {
 	if !b.node.events.ReportsUnsent() && !b.node.places.Used() {
-		return invitation.Answer{}
+		return protocol.Answer{}
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()

@@ -14,6 +14,7 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -37,7 +38,7 @@ type mutedLink struct {
 }
 
 // Say implements client.Link.
-func (l mutedLink) Say(up invitation.Up) error {
+func (l mutedLink) Say(up protocol.Up) error {
 	if up.Word != nil && l.carrier.on.Load() {
 		return nil
 	}

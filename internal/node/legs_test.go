@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 
 	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -13,14 +14,14 @@ import (
 type rawLeg struct {
 	*rawDevice
 
-	leg invitation.Leg
+	leg protocol.Leg
 }
 
 // rawCall logs two devices in, which report a call as they do after the loss of their nodes.
 func rawCall(t *testing.T, n int, callerNode, calleeNode *ringfleet.Node) (caller, callee *rawLeg) {
 	t.Helper()
 	from, to := invitation.User(fmt.Sprint("caller", n)), invitation.User(fmt.Sprint("callee", n))
-	leg := invitation.Leg{ID: invitation.NewID(from, "d", "key"), PeerDevice: "d", Answered: true}
+	leg := protocol.Leg{ID: invitation.NewID(from, "d", "key"), PeerDevice: "d", Answered: true}
 	caller, callee = &rawLeg{openRaw(t, callerNode, from, "d"), leg}, &rawLeg{openRaw(t, calleeNode, to, "d"), leg}
 	caller.leg.LegID, caller.leg.Side, caller.leg.Peer = 1, invitation.Caller, to
 	callee.leg.LegID, callee.leg.Side, callee.leg.Peer = 2, invitation.Callee, from
@@ -30,10 +31,10 @@ func rawCall(t *testing.T, n int, callerNode, calleeNode *ringfleet.Node) (calle
 	return caller, callee
 }
 
-func (d *rawLeg) report() { d.say(invitation.Up{Talk: &invitation.Talk{Leg: new(d.leg)}}) }
+func (d *rawLeg) report() { d.say(protocol.Up{Talk: &protocol.Talk{Leg: new(d.leg)}}) }
 
 // talk returns the next frame about a call.
-func (d *rawLeg) talk() *invitation.Talk {
+func (d *rawLeg) talk() *protocol.Talk {
 	d.t.Helper()
 	for {
 		if down := d.next(); down.Talk != nil {
@@ -50,13 +51,13 @@ func wantCall(t *testing.T, caller, callee *rawLeg) {
 			t.Fatalf("the peer of %s has %+v", d.leg.Peer, v)
 		}
 	}
-	caller.say(invitation.Up{Talk: &invitation.Talk{
-		Message: &invitation.CallMessage{ID: caller.leg.ID, PeerLegID: callee.leg.LegID, Seq: 1, Text: "offer"},
+	caller.say(protocol.Up{Talk: &protocol.Talk{
+		Message: &protocol.CallMessage{ID: caller.leg.ID, PeerLegID: callee.leg.LegID, Seq: 1, Text: "offer"},
 	}})
 	if got := callee.talk(); got.Message == nil || got.Message.Text != "offer" {
 		t.Fatalf("the callee got %+v, want the message", got)
 	}
-	callee.leg.End = &invitation.CallEnd{Reason: invitation.CallHungUp, By: invitation.Callee}
+	callee.leg.End = &protocol.CallEnd{Reason: invitation.CallHungUp, By: invitation.Callee}
 	callee.report()
 	if end := caller.talk().View.End; end == nil || end.Reason != invitation.CallHungUp {
 		t.Errorf("the caller got the end %+v, want the hang-up", end)

@@ -12,6 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -23,7 +24,7 @@ type liar struct {
 
 	mu     sync.Mutex
 	stamp  uint64
-	notice invitation.Notice // the last one
+	notice protocol.Notice // the last one
 }
 
 func newLiar(t *testing.T, node *ringfleet.Node) *liar {
@@ -46,7 +47,7 @@ func (l *liar) connect(node *ringfleet.Node) {
 }
 
 // Receive implements client.Receiver.
-func (l *liar) Receive(d invitation.Down) {
+func (l *liar) Receive(d protocol.Down) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch {
@@ -60,7 +61,7 @@ func (l *liar) Receive(d invitation.Down) {
 // Lost implements client.Receiver.
 func (l *liar) Lost(error) {}
 
-func (l *liar) say(up invitation.Up) {
+func (l *liar) say(up protocol.Up) {
 	if err := l.link.Say(up); err != nil {
 		l.t.Error(err)
 	}
@@ -69,17 +70,17 @@ func (l *liar) say(up invitation.Up) {
 
 func liarsID(key string) invitation.ID { return invitation.NewID("eve", "d", key) }
 
-func (l *liar) send(key string, to invitation.User, resumed *invitation.Resumed) {
+func (l *liar) send(key string, to invitation.User, resumed *protocol.Resumed) {
 	l.requests++
-	l.say(invitation.Up{
-		Call: &invitation.Call{Request: invitation.Send, RequestID: l.requests, Key: key, Callee: to, Resumed: resumed},
+	l.say(protocol.Up{
+		Call: &protocol.Call{Request: protocol.Send, RequestID: l.requests, Key: key, Callee: to, Resumed: resumed},
 	})
 }
 
 // report reports on the call with a key, as its caller.
 func (l *liar) report(key string, w invitation.Word) {
 	w.ID, w.Side = liarsID(key), invitation.Caller
-	l.say(invitation.Up{Word: &w})
+	l.say(protocol.Up{Word: &w})
 }
 
 // ringer is a phone that counts its calls, and never answers.
@@ -119,7 +120,7 @@ func TestCallerAloneCannotAccept(t *testing.T) {
 			eve.report("k", confirmed("invented"))
 		},
 		"a resumed send": func(eve *liar, phone invitation.Device) {
-			eve.send("k", "bob", &invitation.Resumed{
+			eve.send("k", "bob", &protocol.Resumed{
 				Local: invitation.LocalReceivedByRemote, Remaining: time.Minute, Confirmed: phone,
 			})
 			eve.report("k", accepted)
@@ -214,7 +215,7 @@ func TestCalleeCannotCancel(t *testing.T) {
 					t.Fatal(err)
 				}
 				w.ID, w.Side = call.ID(), invitation.Callee
-				eve.say(invitation.Up{Word: &w})
+				eve.say(protocol.Up{Word: &w})
 				_ = call.Wait(t.Context()) // the state is checked
 				took := time.Since(began).Truncate(time.Second)
 				time.Sleep(time.Second)
@@ -229,12 +230,12 @@ func TestCalleeCannotCancel(t *testing.T) {
 
 // disguises are the ways in which a new send can look like the repetition of an earlier send.
 var disguises = map[string]func(eve *liar, key string, to invitation.User){
-	"unanswered": func(eve *liar, key string, to invitation.User) { eve.send(key, to, &invitation.Resumed{}) },
+	"unanswered": func(eve *liar, key string, to invitation.User) { eve.send(key, to, &protocol.Resumed{}) },
 	"sent": func(eve *liar, key string, to invitation.User) {
-		eve.send(key, to, &invitation.Resumed{Local: invitation.LocalSentToRemote})
+		eve.send(key, to, &protocol.Resumed{Local: invitation.LocalSentToRemote})
 	},
 	"ringing": func(eve *liar, key string, to invitation.User) {
-		eve.send(key, to, &invitation.Resumed{Local: invitation.LocalReceivedByRemote, Remaining: time.Minute})
+		eve.send(key, to, &protocol.Resumed{Local: invitation.LocalReceivedByRemote, Remaining: time.Minute})
 	},
 	"reported first": func(eve *liar, key string, to invitation.User) {
 		eve.report(key, invitation.Word{Kind: invitation.WordSent})

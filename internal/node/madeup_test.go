@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -44,8 +45,8 @@ func withSlowSender(t *testing.T, hook bool, config ringfleet.Config, test func(
 // deaf is a client.Receiver that ignores everything.
 type deaf struct{}
 
-func (deaf) Receive(invitation.Down) {}
-func (deaf) Lost(error)              {}
+func (deaf) Receive(protocol.Down) {}
+func (deaf) Lost(error)            {}
 
 // device logs a user in, and returns a function that reports a leg of a call that has lasted for a day.
 func (s *slowSender) device(user invitation.User, side invitation.Side) func(n int, peer invitation.User, ended bool) {
@@ -56,7 +57,7 @@ func (s *slowSender) device(user invitation.User, side invitation.Side) func(n i
 	s.t.Cleanup(func() { _ = link.Close() })
 	synctest.Wait()
 	return func(n int, peer invitation.User, ended bool) {
-		leg := &invitation.Leg{
+		leg := &protocol.Leg{
 			ID: invitation.NewID(user, "d", fmt.Sprint(n)), LegID: uint32(side), Side: side, Peer: peer, PeerDevice: "d",
 			Answered: true, Talk: 24 * time.Hour,
 		}
@@ -64,9 +65,9 @@ func (s *slowSender) device(user invitation.User, side invitation.Side) func(n i
 			leg.ID = invitation.NewID(peer, "d", fmt.Sprint(n))
 		}
 		if ended {
-			leg.End = &invitation.CallEnd{Reason: invitation.CallHungUp, By: side}
+			leg.End = &protocol.CallEnd{Reason: invitation.CallHungUp, By: side}
 		}
-		if err := link.Say(invitation.Up{Talk: &invitation.Talk{Leg: leg}}); err != nil {
+		if err := link.Say(protocol.Up{Talk: &protocol.Talk{Leg: leg}}); err != nil {
 			s.t.Fatal(err)
 		}
 		synctest.Wait()
@@ -95,7 +96,7 @@ func TestMadeUpLegsCountAsSends(t *testing.T) {
 			}
 			s.wantAtMost(sendsInAMinute)
 			phone := openRaw(s.t, s.node, "mallory", "d")
-			phone.request(invitation.Call{Request: invitation.Send, Key: "k", Callee: "bob"})
+			phone.request(protocol.Call{Request: protocol.Send, Key: "k", Callee: "bob"})
 			if a := phone.answer(); a.Error != invitation.OK {
 				s.t.Errorf("the waiting legs have left no room for a send: %v", a.Error)
 			}

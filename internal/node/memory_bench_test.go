@@ -14,6 +14,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/sys/osproc"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -160,7 +161,7 @@ func (s *severable) heapWithout(clients []*client.Client) float64 {
 	return heap
 }
 
-func (l *severableLink) Say(up invitation.Up) error { return l.link.Say(up) }
+func (l *severableLink) Say(up protocol.Up) error { return l.link.Say(up) }
 
 func (l *severableLink) Request(ctx context.Context, body wire.RequestBody) (wire.ReplyBody, error) {
 	return l.link.Request(ctx, body)
@@ -179,7 +180,7 @@ func (l *severableLink) current() client.Receiver {
 	return l.receiver
 }
 
-func (l *severableLink) Receive(down invitation.Down) {
+func (l *severableLink) Receive(down protocol.Down) {
 	if r := l.current(); r != nil {
 		r.Receive(down)
 	}

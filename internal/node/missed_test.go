@@ -11,6 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
@@ -182,10 +183,10 @@ func TestUnansweredCalls(t *testing.T) {
 				}
 			}})
 			// call rings bob from a raw device, which sends the cancel, if there is one, when the notice matches.
-			call := func(caller invitation.User, cancel *invitation.Call, when func(*invitation.Notice) bool) {
+			call := func(caller invitation.User, cancel *protocol.Call, when func(*protocol.Notice) bool) {
 				t.Helper()
 				d := openRaw(t, node, caller, invitation.Device(name))
-				d.request(invitation.Call{Request: invitation.Send, Key: name, Callee: bob})
+				d.request(protocol.Call{Request: protocol.Send, Key: name, Callee: bob})
 				for {
 					switch n := d.notice(); {
 					case n.Local.Terminal():
@@ -194,20 +195,20 @@ func TestUnansweredCalls(t *testing.T) {
 						cancel.ID = n.ID
 						d.request(*cancel)
 					case n.Confirm != "":
-						d.say(invitation.Up{Word: &invitation.Word{
+						d.say(protocol.Up{Word: &invitation.Word{
 							ID: n.ID, Side: invitation.Caller, Kind: invitation.WordConfirmed, Named: n.Confirm,
 						}})
 					}
 				}
 			}
-			rings := func(n *invitation.Notice) bool { return n.Local == invitation.LocalReceivedByRemote }
+			rings := func(n *protocol.Notice) bool { return n.Local == invitation.LocalReceivedByRemote }
 			call("accepted", nil, nil)
 			call("declined", nil, nil)
-			call("accepted too late", &invitation.Call{Request: invitation.Cancel}, func(n *invitation.Notice) bool {
+			call("accepted too late", &protocol.Call{Request: protocol.Cancel}, func(n *protocol.Notice) bool {
 				return n.Confirm != ""
 			})
-			call("team", &invitation.Call{Request: invitation.Cancel, Elsewhere: true}, rings)
-			call("canceled", &invitation.Call{Request: invitation.Cancel}, rings)
+			call("team", &protocol.Call{Request: protocol.Cancel, Elsewhere: true}, rings)
+			call("canceled", &protocol.Call{Request: protocol.Cancel}, rings)
 			if err := tab.SetDoNotDisturb(t.Context(), time.Hour, "later"); err != nil {
 				t.Fatal(err)
 			}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/actors/homes"
 	"github.com/ringfleet/ringfleet/cluster"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/node/observe"
 	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -98,7 +99,7 @@ func (o observer) StageReached(s homes.Stage) {
 			slog.String("reason", v.Reason.String()),
 			slog.Duration("since_sent", s.Now.Sub(s.Sent)), slog.Bool("recovered", s.Recovered))
 	}
-	if s.View.Stage != invitation.Ended {
+	if s.View.Stage != protocol.Ended {
 		return
 	}
 	n.tracer.Ended(s, n.system.Now().Sub(s.Now))
@@ -114,7 +115,7 @@ func (o observer) StageReached(s homes.Stage) {
 			n.outcomes.Add(outcome)
 		}
 		// The close at the accept has said that somebody answered. If the caller is away, another node may know better.
-		if outcome.Unattended && s.From == invitation.Confirmed && s.View.Chosen != invitation.Agent && !s.CallerAway {
+		if outcome.Unattended && s.From == protocol.Confirmed && s.View.Chosen != invitation.Agent && !s.CallerAway {
 			n.pushes.Missed(&outcome)
 		}
 	}
@@ -124,7 +125,7 @@ func (o observer) StageReached(s homes.Stage) {
 }
 
 // expired records an outcome that may be known only to a callee's home.
-func (n *Node) expired(v *invitation.View) {
+func (n *Node) expired(v *protocol.View) {
 	now := n.config.WallClock()
 	if n.outcomes != nil {
 		n.outcomes.Add(outcomes.Of(v.Terms.Caller, v, time.Time{}, now))

@@ -11,6 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -66,7 +67,7 @@ type faultyReceiver struct{}
 
 func (faultyReceiver) Lost(error) {}
 
-func (faultyReceiver) Receive(down invitation.Down) {
+func (faultyReceiver) Receive(down protocol.Down) {
 	if down.Welcome == nil {
 		panic("a fault of the test")
 	}
@@ -74,9 +75,9 @@ func (faultyReceiver) Receive(down invitation.Down) {
 
 // TestPanicInAReceiver: the connection of an in-process device ends, whichever goroutine delivers the message.
 func TestPanicInAReceiver(t *testing.T) {
-	for by, call := range map[string]invitation.Call{
-		"the gateway": {Request: invitation.Send, RequestID: 1},
-		"an actor":    {Request: invitation.Cancel, RequestID: 1, ID: invitation.NewID("alice", "a", "k")},
+	for by, call := range map[string]protocol.Call{
+		"the gateway": {Request: protocol.Send, RequestID: 1},
+		"an actor":    {Request: protocol.Cancel, RequestID: 1, ID: invitation.NewID("alice", "a", "k")},
 	} {
 		t.Run(by, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -85,11 +86,11 @@ func TestPanicInAReceiver(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if err := link.Say(invitation.Up{Call: &call}); err != nil {
+				if err := link.Say(protocol.Up{Call: &call}); err != nil {
 					t.Fatal(err)
 				}
 				synctest.Wait()
-				if err := link.Say(invitation.Up{Call: &call}); !errors.Is(err, invitation.EndInternal) {
+				if err := link.Say(protocol.Up{Call: &call}); !errors.Is(err, invitation.EndInternal) {
 					t.Errorf("after the panic the connection returns %v, want INTERNAL", err)
 				}
 			})

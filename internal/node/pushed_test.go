@@ -9,6 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -45,7 +46,7 @@ func TestRequestBehindLogin(t *testing.T) {
 		alice := dial(t, first, client.Options{User: "alice"})
 		for i := range 24 {
 			bob := invitation.User(fmt.Sprint("bob", i))
-			request := []invitation.Request{invitation.Accept, invitation.Refuse, invitation.Query}[i%3]
+			request := []protocol.Request{protocol.Accept, protocol.Refuse, protocol.Query}[i%3]
 			if i%2 == 0 {
 				openRaw(t, first, bob, "tablet")
 			}
@@ -55,21 +56,21 @@ func TestRequestBehindLogin(t *testing.T) {
 			}
 			time.Sleep(2 * time.Second)
 			phone := openRaw(t, last, bob, "phone")
-			phone.request(invitation.Call{Request: request, ID: l.ID()})
+			phone.request(protocol.Call{Request: request, ID: l.ID()})
 			if a := phone.answer(); a.Error != invitation.OK || a.Notice == nil || a.Notice.Peer != "alice" {
 				t.Errorf("%s: %v is answered with %v", bob, request, a.Error)
 				continue
 			}
-			if request == invitation.Accept {
+			if request == protocol.Accept {
 				for phone.notice().Remote != invitation.RemoteAccepted {
 				}
-				phone.say(invitation.Up{Word: &invitation.Word{
+				phone.say(protocol.Up{Word: &invitation.Word{
 					ID: l.ID(), Side: invitation.Callee, Kind: invitation.WordDone, Remote: invitation.RemoteAccepted,
 				}})
 			}
 			time.Sleep(time.Second)
-			want := map[invitation.Request]invitation.LocalState{
-				invitation.Accept: invitation.LocalAcceptedByRemote, invitation.Refuse: invitation.LocalRefusedByRemote,
+			want := map[protocol.Request]invitation.LocalState{
+				protocol.Accept: invitation.LocalAcceptedByRemote, protocol.Refuse: invitation.LocalRefusedByRemote,
 			}
 			if state, ends := want[request]; ends && l.State() != state {
 				t.Errorf("%s: after %v the caller is in %v", bob, request, l.State())
@@ -87,8 +88,8 @@ func TestRefuseBetweenLoginAndLogout(t *testing.T) {
 		}
 		time.Sleep(2 * time.Second)
 		phone := openRaw(t, last, "bob", "phone")
-		phone.request(invitation.Call{Request: invitation.Refuse, ID: l.ID(), Response: "driving"})
-		phone.say(invitation.Up{Logout: true})
+		phone.request(protocol.Call{Request: protocol.Refuse, ID: l.ID(), Response: "driving"})
+		phone.say(protocol.Up{Logout: true})
 		time.Sleep(2 * time.Second)
 		if l.State() != invitation.LocalRefusedByRemote || l.Response() != "driving" {
 			t.Errorf("the caller gets %v %q", l.State(), l.Response())
@@ -100,8 +101,8 @@ func TestRefuseBetweenLoginAndLogout(t *testing.T) {
 // user has calls, the answer takes 2 s longer. A device cannot make the node hold more than 8 requests.
 func TestUnknownIDBehindLogin(t *testing.T) {
 	inLayouts(t, ringfleet.Config{}, func(t *testing.T, first, last *ringfleet.Node) {
-		unknown := func(i int) invitation.Call {
-			return invitation.Call{Request: invitation.Accept, ID: invitation.NewID("alice", "phone", fmt.Sprint(i))}
+		unknown := func(i int) protocol.Call {
+			return protocol.Call{Request: protocol.Accept, ID: invitation.NewID("alice", "phone", fmt.Sprint(i))}
 		}
 		if err := dial(t, first, client.Options{User: "alice"}).NewLocalInvitation("called").Send(t.Context()); err != nil {
 			t.Fatal(err)
@@ -146,7 +147,7 @@ func TestRequestBehindLoginWithoutDirectory(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		phone := openRaw(t, nodes[2], bob, "phone")
 		for tries := 0; ; tries++ {
-			phone.request(invitation.Call{Request: invitation.Refuse, ID: l.ID()})
+			phone.request(protocol.Call{Request: protocol.Refuse, ID: l.ID()})
 			a := phone.answer()
 			if a.Error == invitation.OK && tries > 0 {
 				return

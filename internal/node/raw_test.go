@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -13,7 +14,7 @@ import (
 type rawDevice struct {
 	t        *testing.T
 	link     client.Link
-	received chan invitation.Down
+	received chan protocol.Down
 	lastID   uint64
 }
 
@@ -26,7 +27,7 @@ func openRaw(t *testing.T, node *ringfleet.Node, user invitation.User, device in
 // loginRaw is openRaw with any login.
 func loginRaw(t *testing.T, node *ringfleet.Node, login invitation.Login) *rawDevice {
 	t.Helper()
-	d := &rawDevice{t: t, received: make(chan invitation.Down, 1024)}
+	d := &rawDevice{t: t, received: make(chan protocol.Down, 1024)}
 	var err error
 	if d.link, err = node.Dial(t.Context(), login, d); err != nil {
 		t.Fatal(err)
@@ -36,12 +37,12 @@ func loginRaw(t *testing.T, node *ringfleet.Node, login invitation.Login) *rawDe
 }
 
 // Receive implements client.Receiver.
-func (d *rawDevice) Receive(down invitation.Down) { d.received <- down }
+func (d *rawDevice) Receive(down protocol.Down) { d.received <- down }
 
 // Lost implements client.Receiver.
 func (*rawDevice) Lost(error) {}
 
-func (d *rawDevice) say(up invitation.Up) {
+func (d *rawDevice) say(up protocol.Up) {
 	d.t.Helper()
 	if err := d.link.Say(up); err != nil {
 		d.t.Fatal(err)
@@ -49,26 +50,26 @@ func (d *rawDevice) say(up invitation.Up) {
 }
 
 // request sends a call with a new request id.
-func (d *rawDevice) request(call invitation.Call) {
+func (d *rawDevice) request(call protocol.Call) {
 	d.t.Helper()
 	d.lastID++
 	call.RequestID = d.lastID
-	d.say(invitation.Up{Call: &call})
+	d.say(protocol.Up{Call: &call})
 }
 
-func (d *rawDevice) next() invitation.Down {
+func (d *rawDevice) next() protocol.Down {
 	d.t.Helper()
 	select {
 	case down := <-d.received:
 		return down
 	case <-time.After(time.Minute):
 		d.t.Fatal("the device has received nothing for a minute")
-		return invitation.Down{}
+		return protocol.Down{}
 	}
 }
 
 // notice returns the next notice, which may be part of an answer.
-func (d *rawDevice) notice() *invitation.Notice {
+func (d *rawDevice) notice() *protocol.Notice {
 	d.t.Helper()
 	for {
 		switch down := d.next(); {
@@ -81,7 +82,7 @@ func (d *rawDevice) notice() *invitation.Notice {
 }
 
 // answer returns the next answer.
-func (d *rawDevice) answer() *invitation.Answer {
+func (d *rawDevice) answer() *protocol.Answer {
 	d.t.Helper()
 	for {
 		if down := d.next(); down.Answer != nil {

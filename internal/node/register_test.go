@@ -15,6 +15,7 @@ import (
 	peers "github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -39,7 +40,7 @@ func payload(t *testing.T, envelope []byte) any {
 		}
 		envelope = envelope[size:]
 	}
-	codec := peerwire.Codec{Now: func() invitation.Time { return 0 }}
+	codec := peerwire.Codec{Now: func() mono.Time { return 0 }}
 	p, err := codec.Decode(kind, data)
 	if err != nil {
 		t.Fatal(err)

@@ -7,9 +7,9 @@ import (
 
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/saved"
 	"github.com/ringfleet/ringfleet/internal/node/drafts"
-	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // This file connects the two things that a node with a history saves: its calls in progress, and its overdue events.
@@ -47,7 +47,7 @@ func (n *Node) closeDrafts(ctx context.Context) {
 	n.drafts.Close(ctx)
 }
 
-func (n *Node) countSettled(e *invitation.Event) {
+func (n *Node) countSettled(e *protocol.Event) {
 	if e.Member != nil {
 		n.metrics.calls.MemberChanged(e.CallEnd, e.Member.Removed)
 		n.metrics.calls.Quality(e.Member.Quality)

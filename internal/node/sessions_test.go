@@ -12,6 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/internal/load/pushmock"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
@@ -116,7 +117,7 @@ type endSignal chan struct{}
 
 func (e endSignal) Lost(error) { e <- struct{}{} }
 
-func (e endSignal) Receive(d invitation.Down) {
+func (e endSignal) Receive(d protocol.Down) {
 	if d.Ending != nil {
 		e <- struct{}{}
 	}

@@ -11,6 +11,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/node/observe"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
@@ -49,7 +50,7 @@ func (n *Node) State() State {
 		ClientBytes: n.gateway.Buffered(), Faults: n.metrics.recent.Faults(),
 	}
 	s.Callers, s.Callees = n.homes.Talking()
-	for stage := range invitation.Stage(invitation.Stages) {
+	for stage := range protocol.Stage(protocol.Stages) {
 		s.Invitations[stage.String()] = n.metrics.invitations.Live(stage)
 	}
 	if state, ok := n.peers.State(); ok {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -18,7 +19,7 @@ type ticketKeeper struct {
 	client.Receiver
 
 	node *ringfleet.Node
-	view atomic.Pointer[invitation.LegView]
+	view atomic.Pointer[protocol.LegView]
 }
 
 // Dial implements client.Carrier.
@@ -28,7 +29,7 @@ func (k *ticketKeeper) Dial(ctx context.Context, login invitation.Login, to clie
 }
 
 // Receive implements client.Receiver.
-func (k *ticketKeeper) Receive(down invitation.Down) {
+func (k *ticketKeeper) Receive(down protocol.Down) {
 	if t := down.Talk; t != nil && t.View != nil && t.View.Ticket != "" {
 		k.view.Store(t.View)
 	}
@@ -49,11 +50,11 @@ func TestAWaitingTicketAndAnAddReviveNoCall(t *testing.T) {
 
 		raw := loginRaw(o.t, o.Nodes()[2], invitation.Login{User: "eve", Device: "d", Groups: true})
 		o.wait(time.Second)
-		raw.say(invitation.Up{Talk: &invitation.Talk{Leg: &invitation.Leg{
+		raw.say(protocol.Up{Talk: &protocol.Talk{Leg: &protocol.Leg{
 			ID: kept.ID, LegID: kept.LegID, Side: invitation.Caller, Peer: o.desk.User(), Answered: true,
-			Joinable: true, KeepsTicket: true, Ticket: kept.Ticket, Group: &invitation.LegGroup{ID: kept.Roster.ID},
+			Joinable: true, KeepsTicket: true, Ticket: kept.Ticket, Group: &protocol.LegGroup{ID: kept.Roster.ID},
 		}}})
-		_, err := raw.link.Request(ctx, wire.Add{Add: invitation.Add{To: kept.ID, User: "doctor", Key: "again"}})
+		_, err := raw.link.Request(ctx, wire.Add{Add: protocol.Add{To: kept.ID, User: "doctor", Key: "again"}})
 		o.same("the cause", causeOf(err), invitation.NoSuchCall)
 		o.wait(time.Minute)
 		o.same("further rings", len(o.doctor.rings)+len(o.desk.rings), 0)

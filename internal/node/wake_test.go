@@ -13,6 +13,7 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -23,8 +24,8 @@ type pocket struct {
 
 	mu        sync.Mutex
 	suspended bool
-	receive   func(invitation.Down)
-	unread    []invitation.Down
+	receive   func(protocol.Down)
+	unread    []protocol.Down
 }
 
 // Dial implements client.Carrier.
@@ -41,7 +42,7 @@ type pocketReceiver struct {
 }
 
 // Receive implements client.Receiver.
-func (r pocketReceiver) Receive(down invitation.Down) {
+func (r pocketReceiver) Receive(down protocol.Down) {
 	p := r.pocket
 	p.mu.Lock()
 	suspended := p.suspended

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -17,7 +18,7 @@ import (
 type welcomed struct{ stamps []uint64 }
 
 // Receive implements client.Receiver.
-func (w *welcomed) Receive(down invitation.Down) {
+func (w *welcomed) Receive(down protocol.Down) {
 	if down.Welcome != nil {
 		w.stamps = append(w.stamps, down.Welcome.Stamp)
 	}

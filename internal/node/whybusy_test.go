@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -84,7 +85,7 @@ func TestWhyAUserIsBusy(t *testing.T) {
 func TestWhyAUserWithACrashedDeviceIsBusy(t *testing.T) {
 	callCluster(t, func(t *testing.T, _ *fleet, _ *backEnd, nodes []*ringfleet.Node) {
 		crashed := openRaw(t, nodes[0], "bob", "crashed")
-		crashed.say(invitation.Up{Busy: &invitation.Busy{For: time.Hour}})
+		crashed.say(protocol.Up{Busy: &invitation.Busy{For: time.Hour}})
 		time.Sleep(time.Second)
 		_ = crashed.link.Close()
 		time.Sleep(10*time.Minute - time.Second)

@@ -8,6 +8,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
 	"github.com/ringfleet/ringfleet/internal/wire"
@@ -92,7 +93,7 @@ func recordMessage(r *store.Record, user invitation.User) *apipb.HistoryRecord {
 			Estimated: r.Estimated || c.Reason == invitation.CallLost, // older nodes have not marked a loss
 			NoMedia:   c.NoMedia,
 		}
-		if r.Media != invitation.MediaResultUnknown {
+		if r.Media != protocol.MediaResultUnknown {
 			out.Call.Media = r.Media.String()
 		}
 	}

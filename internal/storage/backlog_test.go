@@ -19,6 +19,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/saved"
 	"github.com/ringfleet/ringfleet/internal/storage"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
@@ -136,8 +137,8 @@ func (a alone) Running() []string { return []string{a.Self()} }
 func (alone) Steady() bool        { return true }
 func (alone) Leads() bool         { return true }
 
-func numberedEvent(kind invitation.EventKind, number uint64, caller invitation.User, at time.Time) *invitation.Event {
-	e := &invitation.Event{Kind: kind, At: at.UnixMicro(), Caller: caller, Callee: "bob", Outcome: invitation.Accepted}
+func numberedEvent(kind invitation.EventKind, number uint64, caller invitation.User, at time.Time) *protocol.Event {
+	e := &protocol.Event{Kind: kind, At: at.UnixMicro(), Caller: caller, Callee: "bob", Outcome: invitation.Accepted}
 	binary.BigEndian.PutUint64(e.ID[8:], number)
 	return e
 }
@@ -148,10 +149,10 @@ func (o *outage) emit(count int, kind invitation.EventKind, caller invitation.Us
 		e := numberedEvent(kind, o.emitted, caller, o.config.WallClock())
 		e.Content, e.Response = "content", "response"
 		if kind == invitation.EventCallEnded {
-			e.CallEnd = &invitation.CallEnd{Reason: invitation.CallHungUp, Text: "text"}
+			e.CallEnd = &protocol.CallEnd{Reason: invitation.CallHungUp, Text: "text"}
 		}
 		if kind == invitation.EventGroupEnded {
-			e.GroupResult = &invitation.GroupResult{Callees: []invitation.CalleeResult{{ID: e.ID, Callee: "cat", Missed: true}}}
+			e.GroupResult = &protocol.GroupResult{Callees: []protocol.CalleeResult{{ID: e.ID, Callee: "cat", Missed: true}}}
 		}
 		o.stream.Emit(e)
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/saved"
 	"github.com/ringfleet/ringfleet/internal/load/pushmock"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
@@ -50,7 +51,7 @@ func (n node) answers(method, body, want string) {
 // addMissed stores a call that bob missed some time ago.
 func addMissed(t *testing.T, s *store.Store, caller invitation.User, age time.Duration) {
 	t.Helper()
-	must(t, s.AddEvents(t.Context(), []*invitation.Event{{
+	must(t, s.AddEvents(t.Context(), []*protocol.Event{{
 		Kind: invitation.EventEnded, ID: invitation.NewID(caller, "phone", "x"), Caller: caller, Callee: "bob",
 		At: time.Now().Add(-age).UnixMicro(), Outcome: invitation.Canceled, Reason: invitation.CallerCanceled,
 	}}))

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/store"
@@ -21,8 +22,8 @@ const historySink = "store"
 type sink struct{ store *store.Store }
 
 // DeliverEvents is what the stream calls in place of Deliver.
-func (s sink) DeliverEvents(ctx context.Context, batch []*invitation.Event) error {
-	return s.store.AddEvents(ctx, slices.DeleteFunc(slices.Clone(batch), (*invitation.Event).Unsent))
+func (s sink) DeliverEvents(ctx context.Context, batch []*protocol.Event) error {
+	return s.store.AddEvents(ctx, slices.DeleteFunc(slices.Clone(batch), (*protocol.Event).Unsent))
 }
 
 // Deliver implements events.Sink.

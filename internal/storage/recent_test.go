@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
@@ -30,9 +31,9 @@ func TestRecentCalls(t *testing.T) {
 	n.awaitHistory("alice accepted and talked")
 	n.miss("carol")
 	n.awaitHistory("alice accepted and talked, carol canceled")
-	var earlier []*invitation.Event
+	var earlier []*protocol.Event
 	for i := range invitation.MaxPastCalls {
-		earlier = append(earlier, &invitation.Event{
+		earlier = append(earlier, &protocol.Event{
 			Kind: invitation.EventEnded, ID: invitation.NewID("bob", "phone", fmt.Sprint(i)), Caller: "bob", Callee: "dave",
 			At: time.Now().Add(-10 * time.Minute).UnixMicro(), Outcome: invitation.Unanswered, Reason: invitation.Expired,
 		})
@@ -87,9 +88,9 @@ func TestAMemberReplacesAnErasedPeer(t *testing.T) {
 	t.Parallel()
 	config := configWith(testdb.SQLite(t))
 	n := start(t, config)
-	call := &invitation.GroupCall{ID: invitation.NewID("patient", "phone", "call"), Caller: "patient", Callee: "desk"}
+	call := &protocol.GroupCall{ID: invitation.NewID("patient", "phone", "call"), Caller: "patient", Callee: "desk"}
 	at := time.Now().Add(-time.Minute).UnixMicro()
-	must(t, config.Store.AddEvents(t.Context(), []*invitation.Event{{
+	must(t, config.Store.AddEvents(t.Context(), []*protocol.Event{{
 		Kind: invitation.EventEnded, ID: call.ID, Caller: "patient", Callee: "desk", CalleeDevice: "phone", At: at,
 		Outcome: invitation.Accepted, CallerProfile: invitation.Profile{Name: "Pat"},
 	}, {

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/saved"
 	"github.com/ringfleet/ringfleet/internal/storage/spool"
-	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // This file diverts the changes to the backlogs into the spool while the store fails, and replays them afterwards.
@@ -183,7 +183,7 @@ func (s *Storage) apply(ctx context.Context, batch spool.Batch) error {
 // recordFree writes the events that no process holds straight to the history, because the backlog would drop those that
 // have waited for more than three days. It returns the events that are not in the history yet.
 func (s *Storage) recordFree(ctx context.Context, events []saved.Event) (rest []saved.Event) {
-	var free []*invitation.Event
+	var free []*protocol.Event
 	for _, e := range events {
 		if e.Held {
 			rest = append(rest, e)

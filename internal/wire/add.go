@@ -1,16 +1,17 @@
 package wire
 
 import (
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
 
 // Add asks the node to ring a user for the device's call.
-type Add struct{ invitation.Add }
+type Add struct{ protocol.Add }
 
 // AddState answers an [Add].
 type AddState struct {
-	Notice *invitation.Notice // of the caller's side; nil: there is no such invitation
+	Notice *protocol.Notice // of the caller's side; nil: there is no such invitation
 }
 
 // Announced implements [RequestBody].
@@ -25,7 +26,7 @@ func (a Add) encode(id uint64) *clientpb.ClientFrame {
 }
 
 func addFrame(m *clientpb.Add) (ClientFrame, error) {
-	return requestFrame("add", m.GetRequestId(), Add{invitation.Add{
+	return requestFrame("add", m.GetRequestId(), Add{protocol.Add{
 		To: callID(m.GetInvitationId()), User: invitation.User(m.GetUser()), Key: m.GetKey(), Content: m.GetContent(),
 		Timers: parseTimers(m.GetTimers()), Transfer: m.GetTransfer(), Consulted: m.GetConsulted(), Cancel: m.GetCancel(),
 		Returns: m.GetReturns(), TakeBack: m.GetTakeBack(),
@@ -54,7 +55,7 @@ func addStateFrame(m *clientpb.AddState) (ServerFrame, error) {
 		if err != nil {
 			return ServerFrame{}, err
 		}
-		a.Notice = &invitation.Notice{ // the state of an add has only these fields
+		a.Notice = &protocol.Notice{ // the state of an add has only these fields
 			ID: n.ID, Side: n.Side, Local: n.Local, Code: n.Code, Reason: n.Reason, Peer: n.Peer, Response: n.Response,
 		}
 	}

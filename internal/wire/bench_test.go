@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -14,28 +15,28 @@ var (
 	benchID      = invitation.NewID("alice", "phone", "k1")
 	benchContent = strings.Repeat("x", 200)
 	benchUps     = map[string]wire.ClientFrame{
-		"send": {Up: invitation.Up{Call: &invitation.Call{
-			Request: invitation.Send, RequestID: 1 << 40, Key: "0123456789abcdef0123456789abcdef", Callee: "bob",
+		"send": {Up: protocol.Up{Call: &protocol.Call{
+			Request: protocol.Send, RequestID: 1 << 40, Key: "0123456789abcdef0123456789abcdef", Callee: "bob",
 			Content: benchContent,
 		}}},
-		"accept": {Up: invitation.Up{Call: &invitation.Call{Request: invitation.Accept, RequestID: 1 << 40, ID: benchID}}},
-		"seen": {Up: invitation.Up{Word: &invitation.Word{
+		"accept": {Up: protocol.Up{Call: &protocol.Call{Request: protocol.Accept, RequestID: 1 << 40, ID: benchID}}},
+		"seen": {Up: protocol.Up{Word: &invitation.Word{
 			ID: benchID, Side: invitation.Callee, Kind: invitation.WordSeen,
 		}}},
-		"confirmed": {Up: invitation.Up{Word: &invitation.Word{
+		"confirmed": {Up: protocol.Up{Word: &invitation.Word{
 			ID: benchID, Side: invitation.Caller, Kind: invitation.WordConfirmed, Named: "tablet",
 		}}},
 	}
 	benchDowns = map[string]wire.ServerFrame{
-		"local": {Time: time.UnixMilli(1_800_000_000_000), Down: invitation.Down{Notice: &invitation.Notice{
+		"local": {Time: time.UnixMilli(1_800_000_000_000), Down: protocol.Down{Notice: &protocol.Notice{
 			ID: benchID, Side: invitation.Caller, Peer: "bob", Local: invitation.LocalReceivedByRemote, Remaining: time.Minute,
 		}}},
-		"remote": {Time: time.UnixMilli(1_800_000_000_000), Down: invitation.Down{Notice: &invitation.Notice{
+		"remote": {Time: time.UnixMilli(1_800_000_000_000), Down: protocol.Down{Notice: &protocol.Notice{
 			ID: benchID, Side: invitation.Callee, Peer: "alice", Remote: invitation.RemoteInvitationReceived,
 			Content: benchContent, Remaining: time.Minute,
 		}}},
-		"answer": {Time: time.UnixMilli(1_800_000_000_000), Down: invitation.Down{Answer: &invitation.Answer{
-			RequestID: 1 << 40, ID: benchID, Notice: &invitation.Notice{
+		"answer": {Time: time.UnixMilli(1_800_000_000_000), Down: protocol.Down{Answer: &protocol.Answer{
+			RequestID: 1 << 40, ID: benchID, Notice: &protocol.Notice{
 				ID: benchID, Side: invitation.Caller, Peer: "bob", Local: invitation.LocalSentToRemote, Remaining: 30 * time.Second,
 			},
 		}}},

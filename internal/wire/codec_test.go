@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
@@ -100,7 +101,7 @@ func TestDurations(t *testing.T) {
 		{time.Millisecond + 1, 2 * time.Millisecond},
 		{math.MaxInt64, math.MaxUint32 * time.Millisecond},
 	} {
-		frame := noticeSample(invitation.Notice{ID: sampleID, Side: invitation.Caller, Remaining: c.in})
+		frame := noticeSample(protocol.Notice{ID: sampleID, Side: invitation.Caller, Remaining: c.in})
 		if got := throughDown(t, wire.Binary, frame).Down.Notice.Remaining; got != c.want {
 			t.Errorf("remaining %v arrives as %v, want %v", c.in, got, c.want)
 		}
@@ -112,7 +113,7 @@ func TestDurations(t *testing.T) {
 		{time.Second, time.Second},
 		{math.MaxInt64, math.MaxUint32 * time.Millisecond},
 	} {
-		frame := callSample(invitation.Call{Request: invitation.Send, RequestID: 1, Timers: invitation.Timers{
+		frame := callSample(protocol.Call{Request: protocol.Send, RequestID: 1, Timers: invitation.Timers{
 			NoResponse: c.in, Expire: c.in, AcceptWindow: c.in, Grace: c.in, Linger: c.in,
 		}})
 		want := invitation.Timers{NoResponse: c.want, Expire: c.want, AcceptWindow: c.want, Grace: c.want, Linger: c.want}
@@ -125,7 +126,7 @@ func TestDurations(t *testing.T) {
 // TestServerTime: the time comes with views and Welcomes, and stays zero if the node has not sent it.
 func TestServerTime(t *testing.T) {
 	for _, at := range []time.Time{{}, time.UnixMilli(1).UTC(), sampleTime} {
-		frame := noticeSample(invitation.Notice{ID: sampleID, Side: invitation.Callee})
+		frame := noticeSample(protocol.Notice{ID: sampleID, Side: invitation.Callee})
 		frame.Time = at
 		if got := throughDown(t, wire.JSON, frame).Time; !got.Equal(at) {
 			t.Errorf("%v arrives as %v", at, got)
@@ -136,7 +137,7 @@ func TestServerTime(t *testing.T) {
 // TestEndingText checks that the text falls back to the table of close codes, which a Go client also has.
 func TestEndingText(t *testing.T) {
 	for _, row := range invitation.Ends {
-		frame := wire.ServerFrame{Down: invitation.Down{Ending: &invitation.Ending{End: row.End}}}
+		frame := wire.ServerFrame{Down: protocol.Down{Ending: &protocol.Ending{End: row.End}}}
 		data, err := wire.EncodeDown(nil, wire.Binary, frame)
 		var sent clientpb.ServerFrame
 		if err = errors.Join(err, proto.Unmarshal(data, &sent)); err != nil {

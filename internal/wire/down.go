@@ -6,6 +6,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
@@ -91,7 +92,7 @@ func welcomeMessage(f ServerFrame) *clientpb.Welcome {
 	return m
 }
 
-func endingMessage(end *invitation.Ending) *clientpb.Ending {
+func endingMessage(end *protocol.Ending) *clientpb.Ending {
 	m := &clientpb.Ending{Code: uint32(end.End), RetryAfterMs: milliseconds(end.RetryAfter), Message: endText(end.End)}
 	if r := end.Refusal; r != nil {
 		m.Cause = string(r.Cause)
@@ -112,13 +113,13 @@ func endingFrame(m *clientpb.Ending) (ServerFrame, error) {
 	if m.GetCode() > math.MaxUint16 {
 		return ServerFrame{}, badFrame("ending with code %d", m.GetCode())
 	}
-	e := &invitation.Ending{End: invitation.End(m.GetCode()), RetryAfter: duration(m.GetRetryAfterMs())}
+	e := &protocol.Ending{End: invitation.End(m.GetCode()), RetryAfter: duration(m.GetRetryAfterMs())}
 	text := m.GetMessage()
 	if text == endText(e.End) {
 		text = "" // the close code already says that
 	}
 	e.Refusal = refusal(m.GetCause(), text)
-	return ServerFrame{Down: invitation.Down{Ending: e}}, nil
+	return ServerFrame{Down: protocol.Down{Ending: e}}, nil
 }
 
 // refusal returns the refusal in a frame; nil: none.
@@ -188,7 +189,7 @@ func DecodeDown(codec Codec, data []byte) (ServerFrame, error) {
 
 func welcomeFrame(m *clientpb.Welcome) ServerFrame {
 	return ServerFrame{
-		Down: invitation.Down{Welcome: &invitation.Welcome{
+		Down: protocol.Down{Welcome: &protocol.Welcome{
 			Stamp: m.GetStamp(), Tell: m.GetTell(), CallGrace: duration(m.GetCallGraceMs()),
 			MaxAbsence: duration(m.GetMaxAbsenceMs()), MaxMembers: int(m.GetMaxMembers()), Adds: m.GetAdds(),
 		}},
@@ -229,21 +230,21 @@ func retellFrame(m *clientpb.Retell) (ServerFrame, error) {
 	if side != clientpb.Side_SIDE_CALLER && side != clientpb.Side_SIDE_CALLEE {
 		return ServerFrame{}, badFrame("retell of unknown side %d", side)
 	}
-	return ServerFrame{Down: invitation.Down{Retell: &invitation.Retell{ID: id, Side: invitation.Side(side)}}}, nil
+	return ServerFrame{Down: protocol.Down{Retell: &protocol.Retell{ID: id, Side: invitation.Side(side)}}}, nil
 }
 
-func noticeFrame(n *invitation.Notice, serverTime uint64, err error) (ServerFrame, error) {
+func noticeFrame(n *protocol.Notice, serverTime uint64, err error) (ServerFrame, error) {
 	if err != nil {
 		return ServerFrame{}, err
 	}
-	return ServerFrame{Down: invitation.Down{Notice: n}, Time: wallClock(serverTime)}, nil
+	return ServerFrame{Down: protocol.Down{Notice: n}, Time: wallClock(serverTime)}, nil
 }
 
 func answerFrame(m *clientpb.Answer) (ServerFrame, error) {
 	if code := m.GetError(); code < 0 || code > math.MaxUint8 {
 		return ServerFrame{}, badFrame("answer with error %d", code)
 	}
-	a := &invitation.Answer{
+	a := &protocol.Answer{
 		RequestID:  m.GetRequestId(),
 		Error:      invitation.CallError(m.GetError()),
 		RetryAfter: duration(m.GetRetryAfterMs()),
@@ -267,10 +268,10 @@ func answerFrame(m *clientpb.Answer) (ServerFrame, error) {
 	if err != nil {
 		return ServerFrame{}, err
 	}
-	return ServerFrame{Down: invitation.Down{Answer: a}, Time: serverTime}, nil
+	return ServerFrame{Down: protocol.Down{Answer: a}, Time: serverTime}, nil
 }
 
-func localNotice(m *clientpb.LocalView) (*invitation.Notice, error) {
+func localNotice(m *clientpb.LocalView) (*protocol.Notice, error) {
 	id, err := invitation.ParseID(m.GetInvitationId())
 	if err != nil {
 		return nil, badFrame("view of a malformed invitation id")
@@ -282,7 +283,7 @@ func localNotice(m *clientpb.LocalView) (*invitation.Notice, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &invitation.Notice{
+	return &protocol.Notice{
 		ID:        id,
 		Side:      invitation.Caller,
 		Peer:      invitation.User(m.GetCallee()),
@@ -300,7 +301,7 @@ func localNotice(m *clientpb.LocalView) (*invitation.Notice, error) {
 	}, nil
 }
 
-func remoteNotice(m *clientpb.RemoteView) (*invitation.Notice, error) {
+func remoteNotice(m *clientpb.RemoteView) (*protocol.Notice, error) {
 	id, err := invitation.ParseID(m.GetInvitationId())
 	if err != nil {
 		return nil, badFrame("view of a malformed invitation id")
@@ -312,7 +313,7 @@ func remoteNotice(m *clientpb.RemoteView) (*invitation.Notice, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &invitation.Notice{
+	return &protocol.Notice{
 		ID:        id,
 		Side:      invitation.Callee,
 		Peer:      invitation.User(m.GetCaller()),

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"pgregory.net/rapid"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
@@ -56,7 +57,7 @@ func TestFastDecodesAlike(t *testing.T) {
 // library.
 func TestFastEncodesAlike(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		n, a := rapid.Make[invitation.Notice]().Draw(t, "notice"), rapid.Make[invitation.Answer]().Draw(t, "answer")
+		n, a := rapid.Make[protocol.Notice]().Draw(t, "notice"), rapid.Make[protocol.Answer]().Draw(t, "answer")
 		n.Side = rapid.SampledFrom([]invitation.Side{invitation.Caller, invitation.Callee}).Draw(t, "side")
 		a.Refusal = nil
 		both := a
@@ -164,14 +165,14 @@ func invalidTexts(message protoreflect.MessageDescriptor) map[string][]byte {
 // TestCallsTakeFastPath checks that the frames of an accepted call are decoded without the protobuf library.
 func TestCallsTakeFastPath(t *testing.T) {
 	id := invitation.NewID("alice", "phone", "k1")
-	for _, up := range []invitation.Up{
+	for _, up := range []protocol.Up{
 		{
-			Call: &invitation.Call{
-				Request: invitation.Send, RequestID: 1, Key: "k1", Callee: "bob", Content: "lunch?", ChannelID: "room",
+			Call: &protocol.Call{
+				Request: protocol.Send, RequestID: 1, Key: "k1", Callee: "bob", Content: "lunch?", ChannelID: "room",
 			},
 		},
 		{Word: &invitation.Word{ID: id, Side: invitation.Callee, Kind: invitation.WordSeen}},
-		{Call: &invitation.Call{Request: invitation.Accept, RequestID: 1, ID: id, Response: "yes"}},
+		{Call: &protocol.Call{Request: protocol.Accept, RequestID: 1, ID: id, Response: "yes"}},
 		{Word: &invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordConfirmed, Named: "phone"}},
 		{
 			Word: &invitation.Word{

@@ -4,13 +4,14 @@ import (
 	"math"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // ClientFrame is one frame from a device. One of its fields is set.
 type ClientFrame struct {
 	Login *Login
-	Up    invitation.Up
+	Up    protocol.Up
 	Ping  *uint64 // to be answered with a pong of the same number
 	Renew *string // a new token for the connection
 
@@ -29,7 +30,7 @@ type Login struct {
 
 // ServerFrame is one frame from a node. Either a field of Down is set, or one of the fields from Pong onward.
 type ServerFrame struct {
-	Down invitation.Down
+	Down protocol.Down
 
 	// Info completes Down.Welcome; nil adds nothing.
 	Info *Info
@@ -85,7 +86,7 @@ type Info struct {
 	ICE bool
 	// DoNotDisturb means that the node knows the request [DoNotDisturb].
 	DoNotDisturb bool
-	// MaxMessage is the largest [invitation.MessageSize] of a text for another device. It is 0 if the node relays no
+	// MaxMessage is the largest [protocol.MessageSize] of a text for another device. It is 0 if the node relays no
 	// texts.
 	MaxMessage uint32
 	// PushApps are the apps that a device may register for. The list is empty if the node does not know [PushRequest].

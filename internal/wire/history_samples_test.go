@@ -4,6 +4,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -25,15 +26,15 @@ func init() {
 	})
 	maps.Copy(serverSamples, map[string]wire.ServerFrame{
 		"server_welcome_history": {
-			Down: invitation.Down{Welcome: &invitation.Welcome{Stamp: 7}},
+			Down: protocol.Down{Welcome: &protocol.Welcome{Stamp: 7}},
 			Info: &wire.Info{Version: 1, User: "alice", History: true},
 		},
 		"server_welcome_missed_seen": {
-			Down: invitation.Down{Welcome: &invitation.Welcome{}},
+			Down: protocol.Down{Welcome: &protocol.Welcome{}},
 			Info: &wire.Info{Version: 1, User: "alice", MissedSeen: true},
 		},
 		"server_welcome_deletes_calls": {
-			Down: invitation.Down{Welcome: &invitation.Welcome{}},
+			Down: protocol.Down{Welcome: &protocol.Welcome{}},
 			Info: &wire.Info{Version: 1, User: "alice", DeletesCalls: true},
 		},
 		"server_missed_profile": {Reply: &wire.Reply{ID: 7, Body: wire.Missed{Calls: []invitation.MissedCall{

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -12,7 +13,7 @@ func init() {
 	clientSamples["client_query_ice"] = wire.ClientFrame{Request: &wire.Request{ID: 7, Body: wire.ICEQuery{}}}
 	maps.Copy(serverSamples, map[string]wire.ServerFrame{
 		"server_welcome_ice": {
-			Down: invitation.Down{Welcome: &invitation.Welcome{Stamp: 1}},
+			Down: protocol.Down{Welcome: &protocol.Welcome{Stamp: 1}},
 			Info: &wire.Info{Version: 1, User: "alice", ICE: true},
 		},
 		"server_ice": {Reply: &wire.Reply{ID: 7, Body: wire.ICE{

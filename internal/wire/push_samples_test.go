@@ -5,6 +5,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -32,7 +33,7 @@ func init() {
 	})
 	maps.Copy(serverSamples, map[string]wire.ServerFrame{
 		"server_welcome_push": {
-			Down: invitation.Down{Welcome: &invitation.Welcome{Stamp: 7}},
+			Down: protocol.Down{Welcome: &protocol.Welcome{Stamp: 7}},
 			Info: &wire.Info{Version: 1, User: "alice", PushApps: []wire.PushApp{
 				{Name: "ios", Provider: "apns-voip"}, {Name: "web", Provider: "webpush", VAPIDKey: point},
 			}},

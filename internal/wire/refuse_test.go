@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
@@ -111,7 +112,7 @@ func TestGoodFramesOfBadValues(t *testing.T) {
 				t.Fatal(err)
 			}
 			call := frame.Up.Call
-			terms := invitation.Terms{
+			terms := protocol.Terms{
 				Caller: "alice", Callee: call.Callee, Content: call.Content, ChannelID: call.ChannelID, Timers: call.Timers,
 			}
 			if call.RequestID != 9 || terms.Check() != invitation.InvalidArgument {
@@ -127,7 +128,7 @@ func TestResumedInNoState(t *testing.T) {
 	for _, state := range []string{"7", "257", "-255"} {
 		data := `{"send":{"requestId":9,"callee":"bob","key":"k","resumed":{"state":` + state + `,"remainingMs":5}}}`
 		frame, err := wire.DecodeUp(wire.JSON, []byte(data))
-		if err != nil || *frame.Up.Call.Resumed != (invitation.Resumed{
+		if err != nil || *frame.Up.Call.Resumed != (protocol.Resumed{
 			Local: invitation.LocalFailure, Remaining: 5 * time.Millisecond,
 		}) {
 			t.Errorf("%s: got %+v, %v", state, frame.Up.Call, err)
@@ -173,14 +174,14 @@ func TestTextsThatAreNone(t *testing.T) {
 	}
 	frame := func(number protowire.Number, body []byte) string { return string(field(nil, number, string(body))) }
 	id := sampleID.String()
-	send := func(change func(*invitation.Call)) wire.ClientFrame {
-		call := invitation.Call{Request: invitation.Send, RequestID: 77, Key: "k", Callee: "bob"}
+	send := func(change func(*protocol.Call)) wire.ClientFrame {
+		call := protocol.Call{Request: protocol.Send, RequestID: 77, Key: "k", Callee: "bob"}
 		change(&call)
 		return callSample(call)
 	}
-	content := func(text string) wire.ClientFrame { return send(func(c *invitation.Call) { c.Content = text }) }
-	about := func(r invitation.Request, id invitation.ID, response string) wire.ClientFrame {
-		return callSample(invitation.Call{Request: r, RequestID: 77, ID: id, Response: response})
+	content := func(text string) wire.ClientFrame { return send(func(c *protocol.Call) { c.Content = text }) }
+	about := func(r protocol.Request, id invitation.ID, response string) wire.ClientFrame {
+		return callSample(protocol.Call{Request: r, RequestID: 77, ID: id, Response: response})
 	}
 	const start77 = `{"send":{"requestId":"77","key":"k","callee":"bob",`
 	word := `{"word":{"invitationId":"` + id + `","seen":{"remainingMs":5,"accepting":{"response":`
@@ -196,25 +197,25 @@ func TestTextsThatAreNone(t *testing.T) {
 		"content": {wire.Binary, frame(2, field(field(field(start(), 2, "k"), 3, "bob"), 4, broken)), content(none)},
 		"channel": {
 			wire.Binary, frame(2, field(field(field(start(), 2, "k"), 3, "bob"), 5, broken)),
-			send(func(c *invitation.Call) { c.ChannelID = none }),
+			send(func(c *protocol.Call) { c.ChannelID = none }),
 		},
 		"key": {
-			wire.Binary, frame(2, field(field(start(), 2, broken), 3, "bob")), send(func(c *invitation.Call) { c.Key = none }),
+			wire.Binary, frame(2, field(field(start(), 2, broken), 3, "bob")), send(func(c *protocol.Call) { c.Key = none }),
 		},
 		"callee": {
-			wire.Binary, frame(2, field(field(start(), 2, "k"), 3, broken)), send(func(c *invitation.Call) { c.Callee = none }),
+			wire.Binary, frame(2, field(field(start(), 2, "k"), 3, broken)), send(func(c *protocol.Call) { c.Callee = none }),
 		},
 		"late id": {
 			wire.Binary, frame(2, append(field(field(field(nil, 2, "k"), 3, "bob"), 4, broken), start()...)), content(none),
 		},
 		"accept": {
-			wire.Binary, frame(4, field(field(start(), 2, id), 3, broken)), about(invitation.Accept, sampleID, none),
+			wire.Binary, frame(4, field(field(start(), 2, id), 3, broken)), about(protocol.Accept, sampleID, none),
 		},
 		"refuse": {
-			wire.Binary, frame(5, field(field(start(), 2, id), 3, broken)), about(invitation.Refuse, sampleID, none),
+			wire.Binary, frame(5, field(field(start(), 2, id), 3, broken)), about(protocol.Refuse, sampleID, none),
 		},
-		"cancel id": {wire.Binary, frame(3, field(start(), 2, broken)), about(invitation.Cancel, invitation.ID{}, "")},
-		"query id":  {wire.Binary, frame(6, field(start(), 2, broken)), about(invitation.Query, invitation.ID{}, "")},
+		"cancel id": {wire.Binary, frame(3, field(start(), 2, broken)), about(protocol.Cancel, invitation.ID{}, "")},
+		"query id":  {wire.Binary, frame(6, field(start(), 2, broken)), about(protocol.Query, invitation.ID{}, "")},
 
 		"half a surrogate pair": {wire.JSON, start77 + `"content":"\ud83d"}}`, content("\x00")},
 		"the other half":        {wire.JSON, start77 + `"content":"a\uDE00b"}}`, content("\x00")},
@@ -224,33 +225,33 @@ func TestTextsThatAreNone(t *testing.T) {
 		"an object":             {wire.JSON, start77 + `"content":{"text":[1,{"a":"b"}]}}}`, content("\x00")},
 		"a list":                {wire.JSON, start77 + `"content":["hello"]}}`, content("\x00")},
 		"nothing": {
-			wire.JSON, start77 + `"content":null,"channelId":5}}`, send(func(c *invitation.Call) { c.ChannelID = "\x00" }),
+			wire.JSON, start77 + `"content":null,"channelId":5}}`, send(func(c *protocol.Call) { c.ChannelID = "\x00" }),
 		},
 		"callee as a number": {
 			wire.JSON, `{"send":{"request_id":77,"key":"k","callee":12345}}`,
-			send(func(c *invitation.Call) { c.Callee = "\x00" }),
+			send(func(c *protocol.Call) { c.Callee = "\x00" }),
 		},
 		"channel_id": {
-			wire.JSON, start77 + `"channel_id":7}}`, send(func(c *invitation.Call) { c.ChannelID = "\x00" }),
+			wire.JSON, start77 + `"channel_id":7}}`, send(func(c *protocol.Call) { c.ChannelID = "\x00" }),
 		},
 		"an unknown field": {wire.JSON, start77 + `"avatar":"\ud83d","content":"hi"}}`, content("hi")},
 		"a fraction of a timer": {
 			wire.JSON, start77 + `"timers":{"expireMs":1500.5}}}`,
-			send(func(c *invitation.Call) { c.Timers.Expire = time.Millisecond }),
+			send(func(c *protocol.Call) { c.Timers.Expire = time.Millisecond }),
 		},
 		"a timer as a number": {
-			wire.JSON, start77 + `"timers":30}}`, send(func(c *invitation.Call) { c.Timers.Expire = time.Millisecond }),
+			wire.JSON, start77 + `"timers":30}}`, send(func(c *protocol.Call) { c.Timers.Expire = time.Millisecond }),
 		},
 		"a negative timer": {
 			wire.JSON, start77 + `"timers":{"graceMs":-1}}}`,
-			send(func(c *invitation.Call) { c.Timers.Expire = time.Millisecond }),
+			send(func(c *protocol.Call) { c.Timers.Expire = time.Millisecond }),
 		},
 		"response as a number": {
 			wire.JSON, `{"refuse":{"requestId":77,"invitationId":"` + id + `","response":486}}`,
-			about(invitation.Refuse, sampleID, "\x00"),
+			about(protocol.Refuse, sampleID, "\x00"),
 		},
 		"id as a number": {
-			wire.JSON, `{"cancel":{"requestId":77,"invitationId":5}}`, about(invitation.Cancel, invitation.ID{}, ""),
+			wire.JSON, `{"cancel":{"requestId":77,"invitationId":5}}`, about(protocol.Cancel, invitation.ID{}, ""),
 		},
 
 		// A device repeats the text of a request that was, or will be, rejected.
@@ -287,7 +288,7 @@ func TestOutline(t *testing.T) {
 		}
 		return string(data)
 	}
-	call := invitation.Call{Request: invitation.Send, RequestID: 1<<64 - 1, Key: "k", Callee: "bob", Content: large}
+	call := protocol.Call{Request: protocol.Send, RequestID: 1<<64 - 1, Key: "k", Callee: "bob", Content: large}
 	word := wordSample(invitation.Word{
 		ID: sampleID, Side: invitation.Callee, Kind: invitation.WordAccepting, Response: large,
 	})
@@ -300,7 +301,7 @@ func TestOutline(t *testing.T) {
 	}{
 		"send": {wire.Binary, binary(callSample(call)), "send", false},
 		"refuse": {
-			wire.Binary, binary(callSample(invitation.Call{Request: invitation.Refuse, RequestID: id, Response: large})),
+			wire.Binary, binary(callSample(protocol.Call{Request: protocol.Refuse, RequestID: id, Response: large})),
 			"refuse", false,
 		},
 		"presence": {
@@ -426,7 +427,7 @@ func TestEncodeRefuses(t *testing.T) {
 	word := func(w invitation.Word) wire.ClientFrame { return wordSample(w) }
 	for name, frame := range map[string]wire.ClientFrame{
 		"nothing":         {},
-		"unknown request": callSample(invitation.Call{RequestID: 1}),
+		"unknown request": callSample(protocol.Call{RequestID: 1}),
 		"no word":         word(invitation.Word{ID: sampleID}),
 		"done of no side": word(invitation.Word{ID: sampleID, Kind: invitation.WordDone}),
 		"login, no word":  {Login: &wire.Login{Login: invitation.Login{Words: make([]invitation.Word, 1)}}},
@@ -441,7 +442,7 @@ func TestEncodeRefuses(t *testing.T) {
 	if out, err := wire.EncodeDown([]byte("kept"), wire.JSON, wire.ServerFrame{}); err == nil || string(out) != "kept" {
 		t.Errorf("nothing down: got %q, %v", out, err)
 	}
-	broken := noticeSample(invitation.Notice{ID: sampleID, Side: invitation.Caller, Response: "\xff"})
+	broken := noticeSample(protocol.Notice{ID: sampleID, Side: invitation.Caller, Response: "\xff"})
 	if out, err := wire.EncodeDown([]byte("kept"), wire.Binary, broken); err == nil || string(out) != "kept" {
 		t.Errorf("not UTF-8 down: got %q, %v", out, err)
 	}

@@ -3,6 +3,7 @@ package wire
 import (
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
@@ -73,7 +74,7 @@ func ParseMembers(list []*clientpb.CallMember) *[]invitation.Member {
 	return &members
 }
 
-func legGroupMessage(g *invitation.LegGroup) *clientpb.LegGroup {
+func legGroupMessage(g *protocol.LegGroup) *clientpb.LegGroup {
 	if g == nil {
 		return nil
 	}
@@ -84,11 +85,11 @@ func legGroupMessage(g *invitation.LegGroup) *clientpb.LegGroup {
 	return m
 }
 
-func parseLegGroup(m *clientpb.LegGroup) (*invitation.LegGroup, error) {
+func parseLegGroup(m *clientpb.LegGroup) (*protocol.LegGroup, error) {
 	if m == nil {
 		return nil, nil //nolint:nilnil // most calls have two users
 	}
-	g := &invitation.LegGroup{
+	g := &protocol.LegGroup{
 		ID: callID(m.GetCallId()), Name: m.GetName(),
 		Users: convertTexts[invitation.User](m.GetUsers()), Hears: convertTexts[invitation.User](m.GetHears()),
 	}
@@ -108,15 +109,15 @@ func convertTexts[To, From ~string](texts []From) (out []To) {
 	return out
 }
 
-func parseAddition(m *clientpb.Send) *invitation.Addition {
+func parseAddition(m *clientpb.Send) *protocol.Addition {
 	if m.GetAddTo() == "" && !m.GetOpen() {
 		return nil
 	}
-	return &invitation.Addition{To: callID(m.GetAddTo()), Open: m.GetAddTo() == ""}
+	return &protocol.Addition{To: callID(m.GetAddTo()), Open: m.GetAddTo() == ""}
 }
 
 // addTo returns the field add_to of a Send.
-func addTo(a *invitation.Addition) string {
+func addTo(a *protocol.Addition) string {
 	if a == nil || a.Open {
 		return ""
 	}

@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -37,17 +38,17 @@ var (
 	})
 )
 
-func callGen(t *rapid.T) invitation.Call {
-	c := invitation.Call{
-		Request:   invitation.Request(rapid.IntRange(1, invitation.Requests-1).Draw(t, "request")),
+func callGen(t *rapid.T) protocol.Call {
+	c := protocol.Call{
+		Request:   protocol.Request(rapid.IntRange(1, protocol.Requests-1).Draw(t, "request")),
 		RequestID: rapid.Uint64Min(1).Draw(t, "request id"),
 	}
-	if c.Request == invitation.Send {
+	if c.Request == protocol.Send {
 		c.Key, c.Callee = texts.Draw(t, "key"), invitation.User(texts.Draw(t, "callee"))
 		c.Content, c.ChannelID = texts.Draw(t, "content"), texts.Draw(t, "channel")
 		c.Timers = timersGen.Draw(t, "timers")
 		if rapid.Bool().Draw(t, "resumed") {
-			c.Resumed = &invitation.Resumed{
+			c.Resumed = &protocol.Resumed{
 				Local: invitation.LocalState(rapid.IntRange(0, 6).Draw(t, "state")), Remaining: durations.Draw(t, "remaining"),
 				Confirmed: invitation.Device(texts.Draw(t, "confirmed")),
 			}
@@ -55,7 +56,7 @@ func callGen(t *rapid.T) invitation.Call {
 		return c
 	}
 	c.ID = idGen.Draw(t, "id")
-	if c.Request == invitation.Accept || c.Request == invitation.Refuse {
+	if c.Request == protocol.Accept || c.Request == protocol.Refuse {
 		c.Response = texts.Draw(t, "response")
 	}
 	return c
@@ -130,8 +131,8 @@ func TestRoundTripUp(t *testing.T) {
 	})
 }
 
-func noticeGen(t *rapid.T) *invitation.Notice {
-	n := &invitation.Notice{
+func noticeGen(t *rapid.T) *protocol.Notice {
+	n := &protocol.Notice{
 		ID: idGen.Draw(t, "id"), Peer: invitation.User(texts.Draw(t, "peer")), Response: texts.Draw(t, "response"),
 		Code: rapid.Uint8().Draw(t, "code"), Reason: invitation.Reason(rapid.Uint8().Draw(t, "reason")),
 		Settled: rapid.Bool().Draw(t, "settled"), Remaining: durations.Draw(t, "remaining"),
@@ -156,8 +157,8 @@ func refusalGen(t *rapid.T) *invitation.Refusal {
 	}
 }
 
-func answerGen(t *rapid.T) *invitation.Answer {
-	a := &invitation.Answer{
+func answerGen(t *rapid.T) *protocol.Answer {
+	a := &protocol.Answer{
 		RequestID: rapid.Uint64().Draw(t, "request id"), Error: invitation.CallError(rapid.Uint8().Draw(t, "error")),
 		RetryAfter: durations.Draw(t, "retry after"),
 	}
@@ -186,7 +187,7 @@ func TestRoundTripDown(t *testing.T) {
 		var want wire.ServerFrame
 		switch rapid.IntRange(0, 5).Draw(t, "frame") {
 		case 0:
-			want.Down.Welcome = &invitation.Welcome{
+			want.Down.Welcome = &protocol.Welcome{
 				Stamp: rapid.Uint64().Draw(t, "stamp"), Tell: rapid.Bool().Draw(t, "tell"),
 			}
 			want.Info, want.Time = infoGen(t), instants.Draw(t, "time")
@@ -196,7 +197,7 @@ func TestRoundTripDown(t *testing.T) {
 				want.Time = instants.Draw(t, "time")
 			}
 		case 2:
-			want.Down.Ending = &invitation.Ending{
+			want.Down.Ending = &protocol.Ending{
 				End: invitation.End(rapid.Uint16().Draw(t, "end")), RetryAfter: durations.Draw(t, "retry after"),
 			}
 			want.Down.Ending.Refusal = refusalGen(t)
@@ -204,7 +205,7 @@ func TestRoundTripDown(t *testing.T) {
 			number := rapid.Uint64().Draw(t, "number")
 			want.Pong = &number
 		case 4:
-			want.Down.Retell = &invitation.Retell{
+			want.Down.Retell = &protocol.Retell{
 				ID: idGen.Draw(t, "id"), Side: invitation.Side(rapid.IntRange(1, 2).Draw(t, "side")),
 			}
 		default:

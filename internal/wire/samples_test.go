@@ -3,6 +3,7 @@ package wire_test
 import (
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -22,20 +23,20 @@ var (
 	number   = uint64(18_000_000_000_000_000_000)
 )
 
-func callSample(c invitation.Call) wire.ClientFrame {
-	return wire.ClientFrame{Up: invitation.Up{Call: &c}}
+func callSample(c protocol.Call) wire.ClientFrame {
+	return wire.ClientFrame{Up: protocol.Up{Call: &c}}
 }
 
 func wordSample(w invitation.Word) wire.ClientFrame {
-	return wire.ClientFrame{Up: invitation.Up{Word: &w}}
+	return wire.ClientFrame{Up: protocol.Up{Word: &w}}
 }
 
-func noticeSample(n invitation.Notice) wire.ServerFrame {
-	return wire.ServerFrame{Down: invitation.Down{Notice: &n}, Time: sampleTime}
+func noticeSample(n protocol.Notice) wire.ServerFrame {
+	return wire.ServerFrame{Down: protocol.Down{Notice: &n}, Time: sampleTime}
 }
 
-func answerSample(a invitation.Answer) wire.ServerFrame {
-	f := wire.ServerFrame{Down: invitation.Down{Answer: &a}}
+func answerSample(a protocol.Answer) wire.ServerFrame {
+	f := wire.ServerFrame{Down: protocol.Down{Answer: &a}}
 	if a.Notice != nil {
 		f.Time = sampleTime
 	}
@@ -70,8 +71,8 @@ var clientSamples = map[string]wire.ClientFrame{
 		},
 		MinVersion: 1, MaxVersion: 2,
 	}},
-	"client_send": callSample(invitation.Call{
-		Request: invitation.Send, RequestID: number, Key: "f0e1d2c3b4a5968778695a4b3c2d1e0f", Callee: "bob",
+	"client_send": callSample(protocol.Call{
+		Request: protocol.Send, RequestID: number, Key: "f0e1d2c3b4a5968778695a4b3c2d1e0f", Callee: "bob",
 		Content: "dinner?\n\"晚饭\"", ChannelID: "房间-7", Timers: someTimers,
 	}),
 	"client_login_words": {Login: &wire.Login{
@@ -80,39 +81,39 @@ var clientSamples = map[string]wire.ClientFrame{
 		},
 		MinVersion: 1, MaxVersion: 1,
 	}},
-	"client_send_resumed": callSample(invitation.Call{
-		Request: invitation.Send, RequestID: 9, Key: "k", Callee: "bob", Resumed: &invitation.Resumed{
+	"client_send_resumed": callSample(protocol.Call{
+		Request: protocol.Send, RequestID: 9, Key: "k", Callee: "bob", Resumed: &protocol.Resumed{
 			Local: invitation.LocalReceivedByRemote, Remaining: 41_007 * time.Millisecond, Confirmed: "tablet",
 		},
 	}),
-	"client_send_resumed_late": callSample(invitation.Call{
-		Request: invitation.Send, RequestID: 9, Key: "k", Callee: "bob",
-		Resumed: &invitation.Resumed{Local: invitation.LocalSentToRemote},
+	"client_send_resumed_late": callSample(protocol.Call{
+		Request: protocol.Send, RequestID: 9, Key: "k", Callee: "bob",
+		Resumed: &protocol.Resumed{Local: invitation.LocalSentToRemote},
 	}),
-	"client_send_repeated": callSample(invitation.Call{
-		Request: invitation.Send, RequestID: 9, Key: "k", Callee: "bob", Resumed: &invitation.Resumed{},
+	"client_send_repeated": callSample(protocol.Call{
+		Request: protocol.Send, RequestID: 9, Key: "k", Callee: "bob", Resumed: &protocol.Resumed{},
 	}),
 	"client_word_seen_again": wordSample(invitation.Word{
 		ID: sampleID, Side: invitation.Callee, Kind: invitation.WordSeen, Remaining: time.Second,
 	}),
-	"client_send_plain": callSample(invitation.Call{Request: invitation.Send, RequestID: 1, Key: "k", Callee: "bob"}),
-	"client_send_group": callSample(invitation.Call{
-		Request: invitation.Send, RequestID: 1, Key: "k", Group: "team", Callee: "bob",
+	"client_send_plain": callSample(protocol.Call{Request: protocol.Send, RequestID: 1, Key: "k", Callee: "bob"}),
+	"client_send_group": callSample(protocol.Call{
+		Request: protocol.Send, RequestID: 1, Key: "k", Group: "team", Callee: "bob",
 	}),
-	"client_send_conference": callSample(invitation.Call{
-		Request: invitation.Send, RequestID: 1, Key: "k", Group: "team", Callee: "bob", Video: true, Conference: true,
+	"client_send_conference": callSample(protocol.Call{
+		Request: protocol.Send, RequestID: 1, Key: "k", Group: "team", Callee: "bob", Video: true, Conference: true,
 	}),
-	"client_refuse_busy": callSample(invitation.Call{Request: invitation.Refuse, RequestID: 4, ID: sampleID, Busy: true}),
+	"client_refuse_busy": callSample(protocol.Call{Request: protocol.Refuse, RequestID: 4, ID: sampleID, Busy: true}),
 	"client_login_profile": {Login: &wire.Login{
 		Login: invitation.Login{User: "alice", Device: "tab", Profile: zoe}, MinVersion: 1, MaxVersion: 1,
 	}},
-	"client_cancel_elsewhere": callSample(invitation.Call{
-		Request: invitation.Cancel, RequestID: 2, ID: sampleID, Elsewhere: true,
+	"client_cancel_elsewhere": callSample(protocol.Call{
+		Request: protocol.Cancel, RequestID: 2, ID: sampleID, Elsewhere: true,
 	}),
-	"client_cancel": callSample(invitation.Call{Request: invitation.Cancel, RequestID: 2, ID: sampleID}),
-	"client_accept": callSample(invitation.Call{Request: invitation.Accept, RequestID: 3, ID: sampleID, Response: "好"}),
-	"client_refuse": callSample(invitation.Call{Request: invitation.Refuse, RequestID: 4, ID: sampleID, Response: "busy"}),
-	"client_query":  callSample(invitation.Call{Request: invitation.Query, RequestID: 5, ID: sampleID}),
+	"client_cancel": callSample(protocol.Call{Request: protocol.Cancel, RequestID: 2, ID: sampleID}),
+	"client_accept": callSample(protocol.Call{Request: protocol.Accept, RequestID: 3, ID: sampleID, Response: "好"}),
+	"client_refuse": callSample(protocol.Call{Request: protocol.Refuse, RequestID: 4, ID: sampleID, Response: "busy"}),
+	"client_query":  callSample(protocol.Call{Request: protocol.Query, RequestID: 5, ID: sampleID}),
 
 	"client_word_seen":      wordSample(seenWord),
 	"client_word_sent":      wordSample(sentWord),
@@ -127,7 +128,7 @@ var clientSamples = map[string]wire.ClientFrame{
 	"client_word_remote_done": wordSample(invitation.Word{
 		ID: sampleID, Side: invitation.Callee, Kind: invitation.WordDone, Remote: invitation.RemoteRefused,
 	}),
-	"client_logout": {Up: invitation.Up{Logout: true}},
+	"client_logout": {Up: protocol.Up{Logout: true}},
 	"client_ping":   {Ping: &number},
 	"client_renew":  {Renew: &newToken},
 
@@ -145,9 +146,9 @@ var clientSamples = map[string]wire.ClientFrame{
 		MinVersion: 1, MaxVersion: 1,
 	}},
 	"client_busy": {
-		Up: invitation.Up{Busy: &invitation.Busy{For: 59_999 * time.Millisecond, Response: "later"}},
+		Up: protocol.Up{Busy: &invitation.Busy{For: 59_999 * time.Millisecond, Response: "later"}},
 	},
-	"client_busy_no_more": {Up: invitation.Up{Busy: &invitation.Busy{}}},
+	"client_busy_no_more": {Up: protocol.Up{Busy: &invitation.Busy{}}},
 	"client_query_presence": {Request: &wire.Request{
 		ID: number, Body: wire.PresenceQuery{Users: []invitation.User{"bob", "carol"}},
 	}},
@@ -172,7 +173,7 @@ var clientSamples = map[string]wire.ClientFrame{
 
 var serverSamples = map[string]wire.ServerFrame{
 	"server_welcome": {
-		Down: invitation.Down{Welcome: &invitation.Welcome{Stamp: number}},
+		Down: protocol.Down{Welcome: &protocol.Welcome{Stamp: number}},
 		Info: &wire.Info{
 			Version: 1, User: "alice", PingInterval: 25 * time.Second, IdleTimeout: 60 * time.Second, MaxFrame: 65_536,
 			Timers: invitation.DefaultTimers, Node: "node-0",
@@ -180,27 +181,27 @@ var serverSamples = map[string]wire.ServerFrame{
 		Time: sampleTime,
 	},
 	"server_welcome_tell": {
-		Down: invitation.Down{Welcome: &invitation.Welcome{Stamp: number, Tell: true}},
+		Down: protocol.Down{Welcome: &protocol.Welcome{Stamp: number, Tell: true}},
 		Info: &wire.Info{Version: 1, User: "alice"},
 		Time: sampleTime,
 	},
 	"server_welcome_token": {
-		Down: invitation.Down{Welcome: &invitation.Welcome{Stamp: number}},
+		Down: protocol.Down{Welcome: &protocol.Welcome{Stamp: number}},
 		Info: &wire.Info{Version: 1, User: "alice", TokenRemaining: time.Hour},
 		Time: sampleTime,
 	},
 	"server_welcome_browser": {
-		Down: invitation.Down{Welcome: &invitation.Welcome{Stamp: number}},
+		Down: protocol.Down{Welcome: &protocol.Welcome{Stamp: number}},
 		Info: &wire.Info{Version: 1, User: "alice", PingInterval: 25 * time.Second, MaxPresence: 256, Heartbeat: true},
 		Time: sampleTime,
 	},
 	"server_welcome_busy": {
-		Down: invitation.Down{Welcome: &invitation.Welcome{Stamp: number}},
+		Down: protocol.Down{Welcome: &protocol.Welcome{Stamp: number}},
 		Info: &wire.Info{Version: 1, User: "alice", Busy: true},
 		Time: sampleTime,
 	},
 	"server_welcome_missed": {
-		Down: invitation.Down{Welcome: &invitation.Welcome{Stamp: number}},
+		Down: protocol.Down{Welcome: &protocol.Welcome{Stamp: number}},
 		Info: &wire.Info{Version: 1, User: "alice", MaxMissed: 100},
 		Time: sampleTime,
 	},
@@ -209,7 +210,7 @@ var serverSamples = map[string]wire.ServerFrame{
 		{ID: sampleID, Caller: "carol", Reason: invitation.CalleeBusy},
 	}}}},
 	"server_welcome_do_not_disturb": {
-		Down: invitation.Down{Welcome: &invitation.Welcome{Stamp: 7}},
+		Down: protocol.Down{Welcome: &protocol.Welcome{Stamp: 7}},
 		Info: &wire.Info{Version: 1, User: "alice", DoNotDisturb: true},
 	},
 	"server_do_not_disturb": {
@@ -225,7 +226,7 @@ var serverSamples = map[string]wire.ServerFrame{
 	"server_missed_refused": {Reply: &wire.Reply{
 		ID: 7, Error: invitation.Unavailable, RetryAfter: time.Second, Body: wire.Missed{},
 	}},
-	"server_remote_busy": noticeSample(invitation.Notice{
+	"server_remote_busy": noticeSample(protocol.Notice{
 		ID: sampleID, Side: invitation.Callee, Peer: "alice", Remote: invitation.RemoteRefused, Reason: invitation.CalleeBusy,
 		Settled: true,
 	}),
@@ -252,64 +253,64 @@ var serverSamples = map[string]wire.ServerFrame{
 	"server_token_cause": {Token: &wire.TokenState{
 		Remaining: time.Second, Refused: "the token has expired", Cause: "TOKEN_EXPIRED",
 	}},
-	"server_retell_caller": {Down: invitation.Down{Retell: &invitation.Retell{ID: sampleID, Side: invitation.Caller}}},
-	"server_retell_callee": {Down: invitation.Down{Retell: &invitation.Retell{ID: otherID, Side: invitation.Callee}}},
-	"server_answer_ok": answerSample(invitation.Answer{
-		RequestID: number, ID: sampleID, Notice: &invitation.Notice{
+	"server_retell_caller": {Down: protocol.Down{Retell: &protocol.Retell{ID: sampleID, Side: invitation.Caller}}},
+	"server_retell_callee": {Down: protocol.Down{Retell: &protocol.Retell{ID: otherID, Side: invitation.Callee}}},
+	"server_answer_ok": answerSample(protocol.Answer{
+		RequestID: number, ID: sampleID, Notice: &protocol.Notice{
 			ID: sampleID, Side: invitation.Caller, Peer: "bob", Local: invitation.LocalSentToRemote, Remaining: 30 * time.Second,
 		},
 	}),
-	"server_answer_remote": answerSample(invitation.Answer{
-		RequestID: 3, Notice: &invitation.Notice{
+	"server_answer_remote": answerSample(protocol.Answer{
+		RequestID: 3, Notice: &protocol.Notice{
 			ID: sampleID, Side: invitation.Callee, Peer: "alice", Remote: invitation.RemoteAcceptSentToLocal,
 			Response: "好", Content: "dinner?", Remaining: 15 * time.Second,
 		},
 	}),
-	"server_answer_error": answerSample(invitation.Answer{
+	"server_answer_error": answerSample(protocol.Answer{
 		RequestID: 7, Error: invitation.LimitExceeded, RetryAfter: 1500 * time.Millisecond,
 	}),
-	"server_answer_cause": answerSample(invitation.Answer{
+	"server_answer_cause": answerSample(protocol.Answer{
 		RequestID: 7, Error: invitation.LimitExceeded, RetryAfter: 1500 * time.Millisecond,
 		Refusal: &invitation.Refusal{Cause: "SEND_RATE", Message: "this user sends too fast"},
 	}),
-	"server_local_asked": noticeSample(invitation.Notice{
+	"server_local_asked": noticeSample(protocol.Notice{
 		ID: sampleID, Side: invitation.Caller, Peer: "bob", Local: invitation.LocalReceivedByRemote, Response: "好",
 		Confirm: "tablet", Remaining: 14_999 * time.Millisecond,
 	}),
-	"server_local_profile": noticeSample(invitation.Notice{
+	"server_local_profile": noticeSample(protocol.Notice{
 		ID: sampleID, Side: invitation.Caller, Peer: "bob", Local: invitation.LocalReceivedByRemote, PeerProfile: zoe,
 	}),
-	"server_remote_profile": noticeSample(invitation.Notice{
+	"server_remote_profile": noticeSample(protocol.Notice{
 		ID: sampleID, Side: invitation.Callee, Peer: "alice", Remote: invitation.RemoteInvitationReceived, PeerProfile: zoe,
 		Video: true, Separate: true, Interrupts: true,
 	}),
-	"server_local_offline": noticeSample(invitation.Notice{
+	"server_local_offline": noticeSample(protocol.Notice{
 		ID: sampleID, Side: invitation.Caller, Peer: "bob", Local: invitation.LocalSentToRemote, Remaining: 30 * time.Second,
 		CalleeOffline: true,
 	}),
-	"server_local_accepted": noticeSample(invitation.Notice{
+	"server_local_accepted": noticeSample(protocol.Notice{
 		ID: sampleID, Side: invitation.Caller, Peer: "bob", Local: invitation.LocalAcceptedByRemote, Response: "好",
 		Verdict: true, Settled: true,
 	}),
-	"server_local_failure": noticeSample(invitation.Notice{
+	"server_local_failure": noticeSample(protocol.Notice{
 		ID: sampleID, Side: invitation.Caller, Peer: "bob", Local: invitation.LocalFailure,
 		Code: uint8(invitation.LocalRemoteOffline), Reason: invitation.CalleeOffline, Verdict: true,
 	}),
-	"server_remote_received": noticeSample(invitation.Notice{
+	"server_remote_received": noticeSample(protocol.Notice{
 		ID: sampleID, Side: invitation.Callee, Peer: "alice", Remote: invitation.RemoteInvitationReceived,
 		Content: "dinner?\n\"晚饭\"", ChannelID: "房间-7", Remaining: time.Minute,
 	}),
-	"server_remote_failure": noticeSample(invitation.Notice{
+	"server_remote_failure": noticeSample(protocol.Notice{
 		ID: sampleID, Side: invitation.Callee, Peer: "alice", Remote: invitation.RemoteFailure,
 		Code: uint8(invitation.RemoteAcceptFailure), Reason: invitation.AcceptNotConfirmed, Response: "好", Settled: true,
 	}),
 	"server_ending": {
-		Down: invitation.Down{Ending: &invitation.Ending{
+		Down: protocol.Down{Ending: &protocol.Ending{
 			End: invitation.EndShutdown, RetryAfter: 5 * time.Second, Refusal: &invitation.Refusal{Message: "the node restarts"},
 		}},
 	},
 	"server_ending_cause": {
-		Down: invitation.Down{Ending: &invitation.Ending{
+		Down: protocol.Down{Ending: &protocol.Ending{
 			End:     invitation.EndUnauthorized,
 			Refusal: &invitation.Refusal{Cause: "TOKEN_AUDIENCE", Message: "the token is for another audience"},
 		}},

@@ -5,6 +5,7 @@ import (
 	"time"
 	"unsafe"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
@@ -50,7 +51,7 @@ func (s *scratch) idText(id invitation.ID) string {
 	return unsafe.String(&s.ids[start], len(s.ids)-start)
 }
 
-func (s *scratch) setNotice(n *invitation.Notice, now time.Time) {
+func (s *scratch) setNotice(n *protocol.Notice, now time.Time) {
 	if n.Side == invitation.Caller {
 		s.setLocal(n, now)
 		s.frame.Frame = &s.localFrame
@@ -60,7 +61,7 @@ func (s *scratch) setNotice(n *invitation.Notice, now time.Time) {
 	s.frame.Frame = &s.remoteFrame
 }
 
-func (s *scratch) setAnswer(a *invitation.Answer, now time.Time) {
+func (s *scratch) setAnswer(a *protocol.Answer, now time.Time) {
 	m := &s.answer
 	m.RequestId = a.RequestID
 	m.Error = clientpb.InvitationApiCallError(a.Error)
@@ -81,12 +82,12 @@ func (s *scratch) setAnswer(a *invitation.Answer, now time.Time) {
 	s.frame.Frame = &s.answerFrame
 }
 
-func (s *scratch) setCallMessage(m *invitation.CallMessage) {
+func (s *scratch) setCallMessage(m *protocol.CallMessage) {
 	fillCallMessage(&s.text, m, s.idText(m.ID))
 	s.frame.Frame = &s.textFrame
 }
 
-func (s *scratch) setLocal(n *invitation.Notice, now time.Time) {
+func (s *scratch) setLocal(n *protocol.Notice, now time.Time) {
 	m := &s.local
 	m.InvitationId = s.idText(n.ID)
 	m.State = clientpb.LocalInvitationState(n.Local)
@@ -103,7 +104,7 @@ func (s *scratch) setLocal(n *invitation.Notice, now time.Time) {
 	m.ServerTimeMs = unixMilliseconds(now)
 }
 
-func (s *scratch) setRemote(n *invitation.Notice, now time.Time) {
+func (s *scratch) setRemote(n *protocol.Notice, now time.Time) {
 	m := &s.remote
 	m.InvitationId = s.idText(n.ID)
 	m.State = clientpb.RemoteInvitationState(n.Remote)

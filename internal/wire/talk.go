@@ -4,6 +4,7 @@ import (
 	"errors"
 	"math"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
@@ -12,7 +13,7 @@ import (
 
 // talkUp decodes a frame from a device about a call or with a message. Texts and users are unchecked.
 func talkUp(f *clientpb.ClientFrame) (ClientFrame, error) {
-	var t invitation.Talk
+	var t protocol.Talk
 	var err error
 	switch {
 	case f.GetLeg() != nil:
@@ -25,31 +26,31 @@ func talkUp(f *clientpb.ClientFrame) (ClientFrame, error) {
 	if err != nil {
 		return ClientFrame{}, err
 	}
-	return ClientFrame{Up: invitation.Up{Talk: &t}}, nil
+	return ClientFrame{Up: protocol.Up{Talk: &t}}, nil
 }
 
 // callMessageUp is talkUp for a message of a call. It allocates only once, because most frames are such messages.
 func callMessageUp(m *clientpb.CallMessage) (ClientFrame, error) {
 	both := new(struct {
-		talk    invitation.Talk
-		message invitation.CallMessage
+		talk    protocol.Talk
+		message protocol.CallMessage
 	})
 	if err := readCallMessage(m, &both.message); err != nil {
 		return ClientFrame{}, err
 	}
 	both.talk.Message = &both.message
-	return ClientFrame{Up: invitation.Up{Talk: &both.talk}}, nil
+	return ClientFrame{Up: protocol.Up{Talk: &both.talk}}, nil
 }
 
 // talkDown decodes a frame from a node about a call or with a message.
 func talkDown(f *clientpb.ServerFrame) (ServerFrame, error) {
-	var t invitation.Talk
+	var t protocol.Talk
 	var err error
 	switch {
 	case f.GetLeg() != nil:
 		t.View, err = parseLegView(f.GetLeg())
 	case f.GetCallMessage() != nil:
-		t.Message = new(invitation.CallMessage)
+		t.Message = new(protocol.CallMessage)
 		err = readCallMessage(f.GetCallMessage(), t.Message)
 	case f.GetPeerMessage() != nil:
 		t.Peer, err = parsePeerMessage(f.GetPeerMessage())
@@ -61,12 +62,12 @@ func talkDown(f *clientpb.ServerFrame) (ServerFrame, error) {
 	if err != nil {
 		return ServerFrame{}, err
 	}
-	return ServerFrame{Down: invitation.Down{Talk: &t}}, nil
+	return ServerFrame{Down: protocol.Down{Talk: &t}}, nil
 }
 
 var errNoTalk = errors.New("wire: encode a Talk without a field for this direction")
 
-func setTalkUp(f *clientpb.ClientFrame, t *invitation.Talk) error {
+func setTalkUp(f *clientpb.ClientFrame, t *protocol.Talk) error {
 	switch {
 	case t.Leg != nil:
 		f.Frame = &clientpb.ClientFrame_Leg{Leg: legMessage(t.Leg)}
@@ -85,7 +86,7 @@ func setTalkUp(f *clientpb.ClientFrame, t *invitation.Talk) error {
 }
 
 // setTalkDown sets the frame for a Talk. [scratch.setCallMessage] handles the messages of calls instead.
-func setTalkDown(f *clientpb.ServerFrame, t *invitation.Talk) error {
+func setTalkDown(f *clientpb.ServerFrame, t *protocol.Talk) error {
 	switch {
 	case t.View != nil:
 		f.Frame = &clientpb.ServerFrame_Leg{Leg: legViewMessage(t.View)}
@@ -101,7 +102,7 @@ func setTalkDown(f *clientpb.ServerFrame, t *invitation.Talk) error {
 	return nil
 }
 
-func legMessage(l *invitation.Leg) *clientpb.Leg {
+func legMessage(l *protocol.Leg) *clientpb.Leg {
 	return &clientpb.Leg{
 		InvitationId: l.ID.String(), LegId: l.LegID, Side: clientpb.Side(l.Side), Peer: string(l.Peer),
 		PeerDevice: string(l.PeerDevice), PeerSeen: l.PeerSeen, Answered: l.Answered, Busy: l.Busy,
@@ -114,13 +115,13 @@ func legMessage(l *invitation.Leg) *clientpb.Leg {
 	}
 }
 
-func parseLeg(m *clientpb.Leg) (*invitation.Leg, error) {
+func parseLeg(m *clientpb.Leg) (*protocol.Leg, error) {
 	id, err := invitation.ParseID(m.GetInvitationId())
-	l := &invitation.Leg{
+	l := &protocol.Leg{
 		ID: id, LegID: m.GetLegId(), Side: invitation.Side(m.GetSide()), Peer: invitation.User(m.GetPeer()),
 		PeerDevice: invitation.Device(m.GetPeerDevice()), PeerSeen: m.GetPeerSeen(), Answered: m.GetAnswered(),
 		Busy: m.GetBusy(), Talk: duration(m.GetTalkMs()), KeepsTicket: m.GetKeepsTicket(), Ticket: m.GetTicket(),
-		Media: invitation.Media(m.GetMedia()), MediaUntil: duration(m.GetMediaUntilMs()), Hold: m.GetHold(),
+		Media: protocol.Media(m.GetMedia()), MediaUntil: duration(m.GetMediaUntilMs()), Hold: m.GetHold(),
 		Joinable: m.GetJoinable(), Video: m.GetVideo(), ChannelID: m.GetChannelId(), Replaces: m.GetReplaces(),
 		Inputs: parseInputs(m), Quality: ParseQuality(m.GetQuality()), Inherits: m.GetInherits(),
 		TakesEarlyOffer: m.GetTakesEarlyOffer(),
@@ -149,7 +150,7 @@ func parseLeg(m *clientpb.Leg) (*invitation.Leg, error) {
 }
 
 // callEndMessage returns nil for nil.
-func callEndMessage(e *invitation.CallEnd) *clientpb.CallEnd {
+func callEndMessage(e *protocol.CallEnd) *clientpb.CallEnd {
 	if e == nil {
 		return nil
 	}
@@ -160,7 +161,7 @@ func callEndMessage(e *invitation.CallEnd) *clientpb.CallEnd {
 }
 
 // parseCallEnd returns nil for nil. A reason that this version does not name is kept.
-func parseCallEnd(m *clientpb.CallEnd) (*invitation.CallEnd, error) {
+func parseCallEnd(m *clientpb.CallEnd) (*protocol.CallEnd, error) {
 	if m == nil {
 		return nil, nil //nolint:nilnil // a call without an end is no error
 	}
@@ -168,13 +169,13 @@ func parseCallEnd(m *clientpb.CallEnd) (*invitation.CallEnd, error) {
 	if reason <= 0 || reason > math.MaxUint8 || by < 0 || by > clientpb.Side_SIDE_CALLEE {
 		return nil, badFrame("end of a call with reason %d by side %d", reason, by)
 	}
-	return &invitation.CallEnd{
+	return &protocol.CallEnd{
 		Reason: invitation.CallEndReason(reason), By: invitation.Side(by), Text: m.GetText(), Talk: duration(m.GetTalkMs()),
 		Moved: m.GetMoved(), TimeLimit: m.GetTimeLimit(), NobodyCame: m.GetNobodyCame(), NoMedia: m.GetNoMedia(),
 	}, nil
 }
 
-func legViewMessage(v *invitation.LegView) *clientpb.LegView {
+func legViewMessage(v *protocol.LegView) *clientpb.LegView {
 	m := &clientpb.LegView{
 		InvitationId: v.ID.String(), LegId: v.LegID, Unsupported: v.Unsupported, End: callEndMessage(v.End),
 		Settled: v.Settled, Ticket: v.Ticket, MaxTalkMs: milliseconds(v.MaxTalk), Joinable: v.Joinable,
@@ -196,12 +197,12 @@ func legViewMessage(v *invitation.LegView) *clientpb.LegView {
 	return m
 }
 
-func parseLegView(m *clientpb.LegView) (*invitation.LegView, error) {
+func parseLegView(m *clientpb.LegView) (*protocol.LegView, error) {
 	id, err := invitation.ParseID(m.GetInvitationId())
 	if err != nil {
 		return nil, badFrame("leg view of a malformed invitation id")
 	}
-	v := &invitation.LegView{
+	v := &protocol.LegView{
 		ID: id, LegID: m.GetLegId(), Unsupported: m.GetUnsupported(), Settled: m.GetSettled(), Ticket: m.GetTicket(),
 		MaxTalk: duration(m.GetMaxTalkMs()), Joinable: m.GetJoinable(), JoinError: invitation.Cause(m.GetJoinError()),
 		Roster: parseRoster(m.GetRoster()), CanAdd: m.GetCanAdd(), SamePaths: m.GetSamePaths(),
@@ -215,7 +216,7 @@ func parseLegView(m *clientpb.LegView) (*invitation.LegView, error) {
 		}
 	}
 	for _, p := range m.GetPeers() {
-		v.Peers = append(v.Peers, invitation.PeerLeg{
+		v.Peers = append(v.Peers, protocol.PeerLeg{
 			LegID: p.GetLegId(), Device: invitation.Device(p.GetDevice()), Connected: p.GetConnected(),
 			Hold: p.GetHold(), Joined: p.GetJoined(), Inputs: parseInputs(p),
 		})
@@ -225,48 +226,48 @@ func parseLegView(m *clientpb.LegView) (*invitation.LegView, error) {
 }
 
 // fillCallMessage sets all fields of to. id is the text form of m.ID.
-func fillCallMessage(to *clientpb.CallMessage, m *invitation.CallMessage, id string) {
+func fillCallMessage(to *clientpb.CallMessage, m *protocol.CallMessage, id string) {
 	to.InvitationId, to.PeerLegId, to.Peer = id, m.PeerLegID, string(m.Peer)
 	to.Seq, to.Ack, to.Text = m.Seq, m.Ack, m.Text
 	to.AckMayWait, to.EarlyOffer = m.AckMayWait, m.EarlyOffer
 }
 
-func readCallMessage(m *clientpb.CallMessage, to *invitation.CallMessage) error {
+func readCallMessage(m *clientpb.CallMessage, to *protocol.CallMessage) error {
 	id, err := invitation.ParseID(m.GetInvitationId())
 	if err != nil {
 		return badFrame("call message of a malformed invitation id")
 	}
-	*to = invitation.CallMessage{
+	*to = protocol.CallMessage{
 		ID: id, PeerLegID: m.GetPeerLegId(), Seq: m.GetSeq(), Ack: m.GetAck(), Text: m.GetText(),
 		Peer: invitation.User(m.GetPeer()), AckMayWait: m.GetAckMayWait(), EarlyOffer: m.GetEarlyOffer(),
 	}
 	return nil
 }
 
-func peerMessage(m *invitation.PeerMessage) *clientpb.PeerMessage {
+func peerMessage(m *protocol.PeerMessage) *clientpb.PeerMessage {
 	return &clientpb.PeerMessage{Peer: string(m.Peer), Stream: m.Stream, Seq: m.Seq, Text: m.Text}
 }
 
-func parsePeerMessage(m *clientpb.PeerMessage) (*invitation.PeerMessage, error) {
+func parsePeerMessage(m *clientpb.PeerMessage) (*protocol.PeerMessage, error) {
 	if m.GetStream() == 0 || m.GetSeq() == 0 {
 		return nil, badFrame("peer message without a stream or a number")
 	}
-	return &invitation.PeerMessage{
+	return &protocol.PeerMessage{
 		Peer: invitation.User(m.GetPeer()), Stream: m.GetStream(), Seq: m.GetSeq(), Text: m.GetText(),
 	}, nil
 }
 
-func peerReceipt(r *invitation.PeerReceipt) *clientpb.PeerReceipt {
+func peerReceipt(r *protocol.PeerReceipt) *clientpb.PeerReceipt {
 	return &clientpb.PeerReceipt{Peer: string(r.Peer), Stream: r.Stream, Seq: r.Seq, Offline: r.Offline}
 }
 
-func parsePeerReceipt(m *clientpb.PeerReceipt) *invitation.PeerReceipt {
-	return &invitation.PeerReceipt{
+func parsePeerReceipt(m *clientpb.PeerReceipt) *protocol.PeerReceipt {
+	return &protocol.PeerReceipt{
 		Peer: invitation.User(m.GetPeer()), Stream: m.GetStream(), Seq: m.GetSeq(), Offline: m.GetOffline(),
 	}
 }
 
-func messageError(e *invitation.MessageError) *clientpb.MessageError {
+func messageError(e *protocol.MessageError) *clientpb.MessageError {
 	m := &clientpb.MessageError{
 		Stream: e.Stream, Seq: e.Seq, Error: clientpb.InvitationApiCallError(e.Error),
 		RetryAfterMs: milliseconds(e.RetryAfter),
@@ -280,11 +281,11 @@ func messageError(e *invitation.MessageError) *clientpb.MessageError {
 	return m
 }
 
-func parseMessageError(m *clientpb.MessageError) (*invitation.MessageError, error) {
+func parseMessageError(m *clientpb.MessageError) (*protocol.MessageError, error) {
 	if code := m.GetError(); code < 0 || code > math.MaxUint8 {
 		return nil, badFrame("message error %d", code)
 	}
-	return &invitation.MessageError{
+	return &protocol.MessageError{
 		ID: callID(m.GetInvitationId()), Stream: m.GetStream(), Seq: m.GetSeq(), Error: invitation.CallError(m.GetError()),
 		RetryAfter: duration(m.GetRetryAfterMs()), Refusal: refusal(m.GetCause(), m.GetMessage()),
 	}, nil

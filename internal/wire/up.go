@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
@@ -34,25 +35,25 @@ func decodeUp(codec Codec, data []byte) (ClientFrame, error) {
 	case *clientpb.ClientFrame_Send:
 		return callFrame(sendCall(m.Send))
 	case *clientpb.ClientFrame_Cancel:
-		return callFrame(&invitation.Call{
-			Request: invitation.Cancel, RequestID: m.Cancel.GetRequestId(), ID: callID(m.Cancel.GetInvitationId()),
+		return callFrame(&protocol.Call{
+			Request: protocol.Cancel, RequestID: m.Cancel.GetRequestId(), ID: callID(m.Cancel.GetInvitationId()),
 			Elsewhere: m.Cancel.GetAnsweredElsewhere(),
 		})
 	case *clientpb.ClientFrame_Accept:
 		return callFrame(acceptCall(m.Accept))
 	case *clientpb.ClientFrame_Refuse:
-		return callFrame(&invitation.Call{
-			Request: invitation.Refuse, RequestID: m.Refuse.GetRequestId(), ID: callID(m.Refuse.GetInvitationId()),
+		return callFrame(&protocol.Call{
+			Request: protocol.Refuse, RequestID: m.Refuse.GetRequestId(), ID: callID(m.Refuse.GetInvitationId()),
 			Response: m.Refuse.GetResponse(), Busy: m.Refuse.GetBusy(),
 		})
 	case *clientpb.ClientFrame_Query:
-		return callFrame(&invitation.Call{
-			Request: invitation.Query, RequestID: m.Query.GetRequestId(), ID: callID(m.Query.GetInvitationId()),
+		return callFrame(&protocol.Call{
+			Request: protocol.Query, RequestID: m.Query.GetRequestId(), ID: callID(m.Query.GetInvitationId()),
 		})
 	case *clientpb.ClientFrame_Word:
 		return wordFrame(m.Word)
 	case *clientpb.ClientFrame_Logout:
-		return ClientFrame{Up: invitation.Up{Logout: true}}, nil
+		return ClientFrame{Up: protocol.Up{Logout: true}}, nil
 	case *clientpb.ClientFrame_Ping:
 		number := m.Ping.GetNumber()
 		return ClientFrame{Ping: &number}, nil
@@ -83,16 +84,16 @@ func decodeUp(codec Codec, data []byte) (ClientFrame, error) {
 		return talkUp(&f)
 	case *clientpb.ClientFrame_Busy:
 		busy := parseBusy(m.Busy)
-		return ClientFrame{Up: invitation.Up{Busy: &busy}}, nil
+		return ClientFrame{Up: protocol.Up{Busy: &busy}}, nil
 	}
 	return ClientFrame{}, badFrame("no frame of protocol version %d is set", ProtocolVersion)
 }
 
-func callFrame(c *invitation.Call) (ClientFrame, error) {
+func callFrame(c *protocol.Call) (ClientFrame, error) {
 	if c.RequestID == 0 {
 		return ClientFrame{}, badFrame("%s without a request id", c.Request)
 	}
-	return ClientFrame{Up: invitation.Up{Call: c}}, nil
+	return ClientFrame{Up: protocol.Up{Call: c}}, nil
 }
 
 func wordFrame(m *clientpb.Word) (ClientFrame, error) {
@@ -100,7 +101,7 @@ func wordFrame(m *clientpb.Word) (ClientFrame, error) {
 	if err := parseWord(m, word); err != nil {
 		return ClientFrame{}, err
 	}
-	return ClientFrame{Up: invitation.Up{Word: word}}, nil
+	return ClientFrame{Up: protocol.Up{Word: word}}, nil
 }
 
 // callID returns the zero ID for a malformed id.
@@ -109,15 +110,15 @@ func callID(text string) invitation.ID {
 	return id
 }
 
-func acceptCall(m *clientpb.Accept) *invitation.Call {
-	return &invitation.Call{
-		Request: invitation.Accept, RequestID: m.GetRequestId(), ID: callID(m.GetInvitationId()), Response: m.GetResponse(),
+func acceptCall(m *clientpb.Accept) *protocol.Call {
+	return &protocol.Call{
+		Request: protocol.Accept, RequestID: m.GetRequestId(), ID: callID(m.GetInvitationId()), Response: m.GetResponse(),
 	}
 }
 
-func sendCall(m *clientpb.Send) *invitation.Call {
-	return &invitation.Call{
-		Request:    invitation.Send,
+func sendCall(m *clientpb.Send) *protocol.Call {
+	return &protocol.Call{
+		Request:    protocol.Send,
 		RequestID:  m.GetRequestId(),
 		Key:        m.GetKey(),
 		Group:      m.GetGroup(),
@@ -133,11 +134,11 @@ func sendCall(m *clientpb.Send) *invitation.Call {
 }
 
 // parseResumed returns nil for nil.
-func parseResumed(m *clientpb.Resumed) *invitation.Resumed {
+func parseResumed(m *clientpb.Resumed) *protocol.Resumed {
 	if m == nil {
 		return nil
 	}
-	r := &invitation.Resumed{
+	r := &protocol.Resumed{
 		Local: noState, Remaining: duration(m.GetRemainingMs()), Confirmed: invitation.Device(m.GetConfirmedDevice()),
 	}
 	if state := m.GetState(); state >= 0 && state < invitation.LocalStates {
@@ -337,9 +338,9 @@ func loginMessage(l *Login) (*clientpb.Login, error) {
 	return m, nil
 }
 
-func setCall(m *clientpb.ClientFrame, c *invitation.Call) error {
+func setCall(m *clientpb.ClientFrame, c *protocol.Call) error {
 	switch c.Request {
-	case invitation.Send:
+	case protocol.Send:
 		m.Frame = &clientpb.ClientFrame_Send{Send: &clientpb.Send{
 			RequestId:  c.RequestID,
 			Key:        c.Key,
@@ -354,19 +355,19 @@ func setCall(m *clientpb.ClientFrame, c *invitation.Call) error {
 			AddTo:      addTo(c.Adds),
 			Open:       c.Adds != nil && c.Adds.Open,
 		}}
-	case invitation.Cancel:
+	case protocol.Cancel:
 		m.Frame = &clientpb.ClientFrame_Cancel{Cancel: &clientpb.Cancel{
 			RequestId: c.RequestID, InvitationId: c.ID.String(), AnsweredElsewhere: c.Elsewhere,
 		}}
-	case invitation.Accept:
+	case protocol.Accept:
 		m.Frame = &clientpb.ClientFrame_Accept{Accept: &clientpb.Accept{
 			RequestId: c.RequestID, InvitationId: c.ID.String(), Response: c.Response,
 		}}
-	case invitation.Refuse:
+	case protocol.Refuse:
 		m.Frame = &clientpb.ClientFrame_Refuse{Refuse: &clientpb.Refuse{
 			RequestId: c.RequestID, InvitationId: c.ID.String(), Response: c.Response, Busy: c.Busy,
 		}}
-	case invitation.Query:
+	case protocol.Query:
 		m.Frame = &clientpb.ClientFrame_Query{Query: &clientpb.Query{
 			RequestId: c.RequestID, InvitationId: c.ID.String(),
 		}}
@@ -376,7 +377,7 @@ func setCall(m *clientpb.ClientFrame, c *invitation.Call) error {
 	return nil
 }
 
-func resumedMessage(r *invitation.Resumed) *clientpb.Resumed {
+func resumedMessage(r *protocol.Resumed) *clientpb.Resumed {
 	if r == nil {
 		return nil
 	}

@@ -10,6 +10,7 @@ import (
 
 	homecall "github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
@@ -80,7 +81,7 @@ func (h *Handlers) abandonAdd(ctx context.Context, prepared *ticket.Group, adder
 	if prepared == nil || len(prepared.Members) == 0 {
 		return
 	}
-	terms := &invitation.Terms{Callee: callee, Adds: prepared.Addition(callee)}
+	terms := &protocol.Terms{Callee: callee, Adds: prepared.Addition(callee)}
 	go func() { // a slow home must not delay the answer
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), rpc.Timeout)
 		defer cancel()
@@ -101,7 +102,7 @@ func failedTransfer(i *apipb.Invitation) invitation.Cause {
 
 func (h *Handlers) beginAdd(
 	ctx context.Context,
-	adder invitation.Adder,
+	adder protocol.Adder,
 	r *peerpb.DeviceAdd,
 ) (*apipb.Invitation, error) {
 	g := ticket.ParseGroup(string(r.GetCallGroup()))
@@ -141,7 +142,7 @@ func (h *Handlers) stopAsking(ctx context.Context, user, callee invitation.User)
 	for i := range known.Invitations {
 		v := &known.Invitations[i].View
 		asks := v.Terms.Caller == user && v.Terms.Callee == callee && !v.Terms.Separate()
-		if asks && v.Stage < invitation.Confirmed {
+		if asks && v.Stage < protocol.Confirmed {
 			_, _ = h.cancelOfDevice(ctx, v.Terms.ID, invitationOf(v, h.config.Users.Now()))
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
@@ -83,7 +84,7 @@ func (of *agent) answer(id invitation.ID, r *peerpb.AnswerRequest) error {
 		return fmt.Errorf("the login: %w", of.err)
 	}
 	ctx := context.Background()
-	i := of.carrier.show(&invitation.Notice{
+	i := of.carrier.show(&protocol.Notice{
 		ID: id, Side: invitation.Callee, Peer: invitation.User(r.GetCaller()), Remote: invitation.RemoteInvitationReceived,
 	})
 	if i == nil {
@@ -127,7 +128,7 @@ var errNotShown = errors.New("the device does not show the invitation")
 
 // show passes an invitation to the client, and returns the client's RemoteInvitation for it. It returns nil if the
 // client has lost its connection or is logging out.
-func (s *showCarrier) show(n *invitation.Notice) *client.RemoteInvitation {
+func (s *showCarrier) show(n *protocol.Notice) *client.RemoteInvitation {
 	taken := make(chan *client.RemoteInvitation, 1)
 	s.mu.Lock()
 	if s.waiting == nil {
@@ -136,7 +137,7 @@ func (s *showCarrier) show(n *invitation.Notice) *client.RemoteInvitation {
 	s.waiting[n.ID] = taken
 	receiver := s.receiver
 	s.mu.Unlock()
-	receiver.Receive(invitation.Down{Notice: n})
+	receiver.Receive(protocol.Down{Notice: n})
 	select {
 	case i := <-taken:
 		return i

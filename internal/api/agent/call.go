@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -71,7 +72,7 @@ type call struct {
 // heldMessage is a message of the agent to its node.
 type heldMessage struct {
 	link client.Link
-	up   invitation.Up
+	up   protocol.Up
 }
 
 // begin returns the call with a key, and whether it is new. For a new call, create sets its invitation, and the caller
@@ -338,7 +339,7 @@ func (c *call) awaitCopy(ctx context.Context, messages []heldMessage) bool {
 	return !c.superseded()
 }
 
-func confirms(up invitation.Up) bool {
+func confirms(up protocol.Up) bool {
 	return up.Word != nil && up.Word.Kind == invitation.WordConfirmed ||
 		up.Call != nil && up.Call.Resumed != nil && up.Call.Resumed.Confirmed != ""
 }

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -77,7 +78,7 @@ type gatedLink struct {
 }
 
 // Say implements client.Link.
-func (l gatedLink) Say(up invitation.Up) error {
+func (l gatedLink) Say(up protocol.Up) error {
 	if up.Call != nil {
 		if _, missed := l.gate.missed.Load(up.Call.ID); missed {
 			up.Call = new(*up.Call)
@@ -107,13 +108,13 @@ func (l gatedLink) Close() error {
 }
 
 // callOf returns the call that a message of the agent is about, or nil.
-func (of *agent) callOf(up invitation.Up) *call {
+func (of *agent) callOf(up protocol.Up) *call {
 	switch request := up.Call; {
 	case up.Word != nil:
 		return of.findID(up.Word.ID)
 	case request == nil:
 		return nil
-	case request.Request != invitation.Send:
+	case request.Request != protocol.Send:
 		return of.findID(request.ID)
 	}
 	key := callKey{caller: of.user, device: up.Call.Adds.Adder().Device, key: up.Call.Key}
@@ -135,7 +136,7 @@ type gatedReceiver struct {
 }
 
 // Receive implements client.Receiver.
-func (r gatedReceiver) Receive(down invitation.Down) {
+func (r gatedReceiver) Receive(down protocol.Down) {
 	r.Receiver.Receive(down)
 	var id invitation.ID
 	switch {

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
@@ -23,12 +24,12 @@ const (
 
 // addMember invites a user into a call of a user in this node's part of the directory.
 func (h *Handlers) addMember(ctx context.Context, r *apipb.AddMemberRequest) (*apipb.AddMemberResponse, error) {
-	return h.ringMember(ctx, r, invitation.Adder{})
+	return h.ringMember(ctx, r, protocol.Adder{})
 }
 
 // ringMember is addMember, also for the return of a transfer.
 func (h *Handlers) ringMember(
-	ctx context.Context, r *apipb.AddMemberRequest, how invitation.Adder,
+	ctx context.Context, r *apipb.AddMemberRequest, how protocol.Adder,
 ) (response *apipb.AddMemberResponse, err error) {
 	send := rpc.SendOf(r)
 	if isReturn(how) { // a receptionist has usually taken the next call by now
@@ -75,8 +76,8 @@ func (h *Handlers) ringMember(
 // it, because the agent has a home of its own. A nil guest does nothing.
 type guest struct {
 	call  *call
-	terms invitation.Terms // only ID, Caller, Device, Callee and Adds
-	legID atomic.Value     // the id by which the adder's devices know the call, as a string
+	terms protocol.Terms // only ID, Caller, Device, Callee and Adds
+	legID atomic.Value   // the id by which the adder's devices know the call, as a string
 
 	leaving leaving
 	back    *returnNote
@@ -105,7 +106,7 @@ func startGuest(c *call) *guest {
 		return nil
 	}
 	g := &guest{call: c, announced: make(chan struct{}), ended: make(chan struct{}), stopped: make(chan struct{})}
-	g.terms = invitation.Terms{ID: c.key.id(), Caller: c.key.caller, Device: Device, Callee: c.local.Callee(), Adds: adds}
+	g.terms = protocol.Terms{ID: c.key.id(), Caller: c.key.caller, Device: Device, Callee: c.local.Callee(), Adds: adds}
 	g.began, g.reminders = time.Now(), make(chan []string, invitation.MaxMembers)
 	g.told, g.back = []invitation.User{c.key.caller}, new(returnNote)
 	if c.resuming.Load() {

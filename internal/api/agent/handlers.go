@@ -8,9 +8,11 @@ import (
 	homecall "github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
 	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
@@ -67,13 +69,13 @@ type Users interface {
 	// ExpectGuest makes any member of a call wait for the callee of an add. It returns that member's call, or nil if
 	// this member has no seat.
 	ExpectGuest(
-		ctx context.Context, member invitation.User, terms *invitation.Terms, wait time.Duration, ring homecall.Ring,
+		ctx context.Context, member invitation.User, terms *protocol.Terms, wait time.Duration, ring homecall.Ring,
 	) (*apipb.Call, error)
 	// SeeksCaller reports whether a device of any callee shows an invitation whose caller's side is lost.
 	SeeksCaller(ctx context.Context, callee invitation.User, id invitation.ID) (bool, error)
 	// EndCallOfTwo ends the calls of a user in which only peer is with that user, except for the call with the given id.
 	EndCallOfTwo(ctx context.Context, user, peer invitation.User, except invitation.ID) error
-	Now() invitation.Time
+	Now() mono.Time
 }
 
 // Busy looks up why calls to a user in this node's part of the directory are refused.

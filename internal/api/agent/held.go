@@ -5,6 +5,7 @@ import (
 	"time"
 
 	homecall "github.com/ringfleet/ringfleet/internal/core/call"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
@@ -15,7 +16,7 @@ type heldRing struct {
 	config  *Config
 	agents  *agents
 	record  *Record
-	terms   *invitation.Terms
+	terms   *protocol.Terms
 	members []invitation.User // the first has sent the reminder
 	left    time.Duration     // until the deadline; not positive: it has passed
 	cancel  bool

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
@@ -47,7 +48,7 @@ func (c *call) timeLimits() timeLimits {
 }
 
 // withTimeLimit adds the callee's limits to a send that resumes the call. Other requests, and nil, stay as they are.
-func (c *call) withTimeLimit(request *invitation.Call) *invitation.Call {
+func (c *call) withTimeLimit(request *protocol.Call) *protocol.Call {
 	if request == nil || request.Resumed == nil {
 		return request
 	}

@@ -8,11 +8,13 @@ import (
 
 	"connectrpc.com/connect"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
 	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc/busycause"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
@@ -82,10 +84,10 @@ func (h *Handlers) live(known *peerwire.KnownInvitation, err error) (*apipb.Invi
 	if known.Sent != 0 {
 		found.SentTimeMs = wallTime(wall, now, known.Sent)
 	}
-	if view.Stage == invitation.Ringing && known.Reached != 0 {
+	if view.Stage == protocol.Ringing && known.Reached != 0 {
 		found.RangTimeMs = wallTime(wall, now, known.Reached)
 	}
-	if view.Stage == invitation.Ended {
+	if view.Stage == protocol.Ended {
 		found.EndedTimeMs = wallTime(wall, now, known.Reached)
 		if o, ok := h.config.Outcomes.Find(view.Terms.ID); ok && o.Outcome == view.Outcome {
 			found.Missed = o.Missed() // the view lacks an accept that a cancel has overtaken
@@ -95,12 +97,12 @@ func (h *Handlers) live(known *peerwire.KnownInvitation, err error) (*apipb.Invi
 }
 
 // wallTime converts a time of the node's monotonic clock to Unix milliseconds.
-func wallTime(wall time.Time, now, at invitation.Time) uint64 {
+func wallTime(wall time.Time, now, at mono.Time) uint64 {
 	return rpc.TimeMs(wall.Add(-now.Sub(at)))
 }
 
 // invitationOf converts a view, without content and response.
-func invitationOf(v *invitation.View, now invitation.Time) *apipb.Invitation {
+func invitationOf(v *protocol.View, now mono.Time) *apipb.Invitation {
 	state, code, reason := v.Local()
 	out := &apipb.Invitation{
 		Id: v.Terms.ID.String(), Uuid: v.Terms.ID.UUID(), Caller: string(v.Terms.Caller),
@@ -110,12 +112,12 @@ func invitationOf(v *invitation.View, now invitation.Time) *apipb.Invitation {
 		ChannelId: v.Terms.ChannelID, CalleeOffline: v.CalleeOffline, Group: v.Terms.Group,
 		CallerName: v.Terms.Profile.Name, CallerPicture: v.Terms.Profile.Picture,
 		CalleeName: v.CalleeProfile.Name, CalleePicture: v.CalleeProfile.Picture,
-		Video: v.Terms.Video, Missed: v.Stage == invitation.Ended && outcomes.MissedView(v), Team: outcomes.IsTeam(v.Terms),
+		Video: v.Terms.Video, Missed: v.Stage == protocol.Ended && outcomes.MissedView(v), Team: outcomes.IsTeam(v.Terms),
 	}
-	if r := outcomes.RosterOf(v.Terms); r != nil && v.Stage != invitation.Ended {
+	if r := outcomes.RosterOf(v.Terms); r != nil && v.Stage != protocol.Ended {
 		out.CallId = r.ID.String()
 	}
-	if v.Stage != invitation.Ended && v.Deadline > now {
+	if v.Stage != protocol.Ended && v.Deadline > now {
 		out.RemainingMs = rpc.DurationMs(v.Deadline.Sub(now))
 	}
 	return out
@@ -163,7 +165,7 @@ func (h *Handlers) getUser(ctx context.Context, r *apipb.GetUserRequest) (*apipb
 	slices.SortFunc(user.Devices, func(a, b *apipb.Device) int { return strings.Compare(a.Device, b.Device) })
 	for i := range known.Invitations {
 		switch v := &known.Invitations[i].View; {
-		case v.Stage == invitation.Ended:
+		case v.Stage == protocol.Ended:
 		case string(v.Terms.Caller) == r.GetUser():
 			user.Outgoing++
 		default:

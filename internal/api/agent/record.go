@@ -12,6 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
@@ -114,7 +115,7 @@ func EncodeRecord(r *Record) ([]byte, error) {
 		Caller: string(r.key.caller), Key: r.key.key, Group: r.key.group,
 		Epoch: r.claim.epoch, SinceNs: r.claim.since, Holder: r.claim.holder.Name(), HolderBoot: r.claim.holder.Start(),
 		Released: r.state == released, Ended: r.state == ended, Admitted: r.admitted, LastsUs: r.lasts.Microseconds(),
-		Adder: peerwire.AdderMessage(invitation.Adder{Device: r.key.device}), UnusedEpochs: r.unusedEpochs,
+		Adder: peerwire.AdderMessage(protocol.Adder{Device: r.key.device}), UnusedEpochs: r.unusedEpochs,
 		Stamp: call.Stamp, Content: call.Content, ChannelId: call.ChannelID, Important: call.Important, Open: call.Open,
 		Video: call.Video, CallerName: call.Profile.Name, CallerPicture: call.Profile.Picture,
 		NoResponseUs: t.NoResponse.Microseconds(), ExpireUs: t.Expire.Microseconds(),

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	homecall "github.com/ringfleet/ringfleet/internal/core/call"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
@@ -46,14 +47,14 @@ func (r *Record) overtime() time.Duration {
 	return 0
 }
 
-func isReturn(how invitation.Adder) bool { return how.Returned.From != "" }
+func isReturn(how protocol.Adder) bool { return how.Returned.From != "" }
 
 // concernsReturn reports whether a ring is a transfer that may return, or the return of such a transfer.
-func concernsReturn(how invitation.Adder) bool { return how.Returns || isReturn(how) }
+func concernsReturn(how protocol.Adder) bool { return how.Returns || isReturn(how) }
 
-func (r *Record) ringTerms() *invitation.Terms {
+func (r *Record) ringTerms() *protocol.Terms {
 	callee := r.call.Invitations[0].Callee
-	return &invitation.Terms{ID: r.key.id(), Caller: r.key.caller, Callee: callee, Adds: r.call.Addition}
+	return &protocol.Terms{ID: r.key.id(), Caller: r.key.caller, Callee: callee, Adds: r.call.Addition}
 }
 
 // outlastsNodes reports whether a reminder can resume or return the call after all nodes have stopped.

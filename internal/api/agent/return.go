@@ -10,6 +10,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
@@ -120,7 +121,7 @@ func (g *guest) waiting() []invitation.User {
 
 // mayWait returns the users in whose name a transfer may return. The order is fixed, because the id of the return
 // depends on the user.
-func mayWait(t *invitation.Terms, found []invitation.User) (users []invitation.User) {
+func mayWait(t *protocol.Terms, found []invitation.User) (users []invitation.User) {
 	for _, m := range t.Adds.Roster.Members {
 		users = append(users, m.User)
 	}
@@ -132,10 +133,10 @@ func mayWait(t *invitation.Terms, found []invitation.User) (users []invitation.U
 // transfer has returned before, it returns the earlier ring, and rings nobody again. name is the name of the
 // transfer's callee, if it is known.
 func (a *agents) beginReturn(
-	ctx context.Context, waiting []invitation.User, t *invitation.Terms, content, name string,
+	ctx context.Context, waiting []invitation.User, t *protocol.Terms, content, name string,
 	why invitation.ReturnReason,
 ) (*apipb.Invitation, error) {
-	how := invitation.Adder{Returned: invitation.Return{From: t.Callee, Reason: why}, ReturnedName: name}
+	how := protocol.Adder{Returned: invitation.Return{From: t.Callee, Reason: why}, ReturnedName: name}
 	for _, member := range waiting {
 		response, err := a.config.Nodes.Follow(ctx, invitation.ShardOf(member), rpc.ReturnTransfer, &peerpb.DeviceAdd{
 			User: string(member), CallId: t.Adds.Roster.ID[:], Member: string(t.Caller), Key: t.ID.String(),
@@ -150,7 +151,7 @@ func (a *agents) beginReturn(
 }
 
 // returnID returns the id of the invitation with which a transfer returns in the name of a member.
-func returnID(t *invitation.Terms, member invitation.User) invitation.ID {
+func returnID(t *protocol.Terms, member invitation.User) invitation.ID {
 	key := rpc.KeyOf(&apipb.AddMemberRequest{CallId: t.Adds.Roster.ID.String(), Key: t.ID.String()})
 	return invitation.NewID(member, invitation.Agent, key)
 }

@@ -8,6 +8,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -35,7 +36,7 @@ func (h *Handlers) send(ctx context.Context, r *apipb.SendInvitationRequest) (*a
 }
 
 // known returns an invitation that was sent before, or nil if the invitation is new.
-func (h *Handlers) known(ctx context.Context, terms *invitation.Terms) (*apipb.Invitation, error) {
+func (h *Handlers) known(ctx context.Context, terms *protocol.Terms) (*apipb.Invitation, error) {
 	found, err := h.findHere(ctx, terms.ID) // if the invitation is on another node, so is its agent
 	switch {
 	case err == nil && !repeats(terms, found):
@@ -53,8 +54,8 @@ func (h *Handlers) known(ctx context.Context, terms *invitation.Terms) (*apipb.I
 
 // repeats reports whether a send repeats the existing invitation with its key. The content of an ended invitation may
 // no longer be known.
-func repeats(terms *invitation.Terms, found *apipb.Invitation) bool {
-	first := invitation.Terms{
+func repeats(terms *protocol.Terms, found *apipb.Invitation) bool {
+	first := protocol.Terms{
 		Callee: invitation.User(found.GetCallee()), Content: found.GetContent(), ChannelID: found.GetChannelId(),
 	}
 	if first.Content == "" && found.GetStage() == apipb.Stage_STAGE_ENDED {
@@ -70,7 +71,7 @@ func keyUsed() error {
 
 // sendAdding sends from the user's device on this node. The invitation leads into a group call, unless adds is nil.
 func (h *Handlers) sendAdding(
-	ctx context.Context, r *apipb.SendInvitationRequest, adds *invitation.Addition,
+	ctx context.Context, r *apipb.SendInvitationRequest, adds *protocol.Addition,
 ) (*apipb.SendInvitationResponse, error) {
 	terms, code := rpc.Terms(r)
 	if code != invitation.OK {
@@ -100,7 +101,7 @@ func (h *Handlers) sendAdding(
 	switch {
 	case first:
 		c.send(ctx, c.local.Send)
-	case !terms.Repeats(&invitation.Terms{
+	case !terms.Repeats(&protocol.Terms{
 		Callee: c.local.Callee(), Content: c.local.Content(), ChannelID: c.local.ChannelID(),
 	}):
 		return nil, keyUsed()
@@ -113,7 +114,7 @@ func (h *Handlers) sendAdding(
 }
 
 // fromClient returns an invitation as its sending device sees it.
-func fromClient(terms *invitation.Terms, l *client.LocalInvitation) *apipb.Invitation {
+func fromClient(terms *protocol.Terms, l *client.LocalInvitation) *apipb.Invitation {
 	state := l.State()
 	out := &apipb.Invitation{
 		Id: terms.ID.String(), Uuid: terms.ID.UUID(), CalleeOffline: l.CalleeOffline(), Caller: string(terms.Caller),

@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/replica"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -275,12 +276,12 @@ func (a *agents) cancelAll(link client.Link, all []*call) {
 	calls := slices.DeleteFunc(slices.Clone(all), (*call).outlastsNodes)
 	// The errors of Say are ignored, because without the connection the calls can no longer be ended.
 	if len(calls) == len(all) {
-		_ = link.Say(invitation.Up{Logout: true})
+		_ = link.Say(protocol.Up{Logout: true})
 	} else {
 		for _, c := range calls {
 			for _, l := range c.invitations() {
-				cancel := &invitation.Call{Request: invitation.Cancel, RequestID: math.MaxUint32, ID: l.ID()}
-				_ = link.Say(invitation.Up{Call: cancel})
+				cancel := &protocol.Call{Request: protocol.Cancel, RequestID: math.MaxUint32, ID: l.ID()}
+				_ = link.Say(protocol.Up{Call: cancel})
 			}
 		}
 	}
@@ -291,7 +292,7 @@ func (a *agents) cancelAll(link client.Link, all []*call) {
 		for _, l := range c.invitations() {
 			poll(takeoverWait, func() bool {
 				known, err := a.config.Users.Invitation(ctx, l.ID())
-				return known == nil || err != nil || ctx.Err() != nil || known.View.Stage == invitation.Ended
+				return known == nil || err != nil || ctx.Err() != nil || known.View.Stage == protocol.Ended
 			})
 		}
 	}

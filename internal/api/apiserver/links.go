@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
@@ -129,8 +130,8 @@ var stateNames = map[apipb.Stage]string{
 
 func validityOf(found *apipb.Invitation) events.Validity {
 	stage := found.GetStage()
-	view := invitation.View{
-		Stage: invitation.Stage(stage - 1), Chosen: invitation.Device(found.GetCalleeDevice()),
+	view := protocol.View{
+		Stage: protocol.Stage(stage - 1), Chosen: invitation.Device(found.GetCalleeDevice()),
 		Outcome: invitation.Outcome(found.GetOutcome()), Reason: invitation.Reason(found.GetReason()),
 	}
 	_, _, reason := view.Remote("")

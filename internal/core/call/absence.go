@@ -3,7 +3,7 @@ package call
 import (
 	"time"
 
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 )
 
 // This file says when a missing device loses its seat. Each function whose name ends in At returns 0 if its rule does
@@ -23,7 +23,7 @@ func (l *leg) seatLostAt(s *Step, p *peer) Time {
 	switch {
 	case p.Vacated != 0:
 		at = p.vacatedAt.Add(vacancy)
-	case p.heard() && p.Media == invitation.MediaUnreported: // its app gives up after the grace
+	case p.heard() && p.Media == protocol.MediaUnreported: // its app gives up after the grace
 	case l.trust.permission == denied:
 	case l.mayStillTalk(p):
 		at = longest
@@ -45,7 +45,7 @@ func (l *leg) cannotTell(now Time, p *peer) bool {
 		return false
 	case l.stage == talking && l.link.silent(now):
 		return true
-	case o.Media == invitation.MediaConnected: // it hears another missing member, who may hear this one
+	case o.Media == protocol.MediaConnected: // it hears another missing member, who may hear this one
 		return p.known().unheard
 	default:
 		return l.lostMediaBefore(now, p)
@@ -62,7 +62,7 @@ func (l *leg) lostMediaBefore(now Time, p *peer) bool {
 // media after this device had lost it.
 func (l *leg) mayTalkOn(s *Step, p *peer) bool {
 	mayReturn := func(o *peer) bool { return s.Now < l.mayReturnUntil(s, o) }
-	lostAllMedia := l.stage == talking && l.own.Media == invitation.MediaStopped
+	lostAllMedia := l.stage == talking && l.own.Media == protocol.MediaStopped
 	if !lostAllMedia || l.anyConnected(s.Now) || !mayReturn(p) {
 		return false
 	}
@@ -71,7 +71,7 @@ func (l *leg) mayTalkOn(s *Step, p *peer) bool {
 		return heardWhileMissing && mayReturn(o)
 	}
 	keptMedia := func(o *peer) bool {
-		return o != p && o.Media == invitation.MediaConnected && l.lostMediaBefore(s.Now, o) && mayReturn(o)
+		return o != p && o.Media == protocol.MediaConnected && l.lostMediaBefore(s.Now, o) && mayReturn(o)
 	}
 	bothHeard := heardToTheEnd(p) && l.countPeers(heardToTheEnd) > 1
 	return bothHeard || l.anyPeer(keptMedia)
@@ -111,7 +111,7 @@ func (l *leg) mayStillTalk(p *peer) bool {
 	if l.stage.seated() {
 		return l.hears(p)
 	}
-	return p.Media == invitation.MediaConnected && l.countPeers((*peer).inCall) > 1
+	return p.Media == protocol.MediaConnected && l.countPeers((*peer).inCall) > 1
 }
 
 // outlivesHomes reports whether other members may still talk although all their homes are lost. If they never return,
@@ -132,15 +132,15 @@ func (l *leg) ownSeatLostAt(s *Step) Time {
 	}
 	at, longest := l.link.awayAt.Add(s.Config.Grace), l.link.awayAt.Add(s.Config.MaxAbsence)
 	// The member who has last had media from the device may have left since.
-	if vouched := l.ownLedger().vouchedFor; vouched > 0 && l.own.Media != invitation.MediaUnreported {
+	if vouched := l.ownLedger().vouchedFor; vouched > 0 && l.own.Media != protocol.MediaUnreported {
 		at = min(max(at, l.own.answeredAt.Add(vouched+s.Config.Grace)), longest)
 	}
 	for i := range l.peers {
 		switch p := &l.peers[i]; {
-		case !p.seatKept(), l.own.Media == invitation.MediaUnreported:
+		case !p.seatKept(), l.own.Media == protocol.MediaUnreported:
 		case l.mayBeHeardBy(s.Now, p):
 			at = longest
-		case p.Media == invitation.MediaStopped:
+		case p.Media == protocol.MediaStopped:
 			stoppedAt := p.answeredAt.Add(p.Heard)
 			at = min(max(at, stoppedAt.Add(s.Config.Grace)), longest)
 		}
@@ -184,9 +184,9 @@ func (l *leg) mayReturnUntil(s *Step, p *peer) Time {
 	hasMedia := func(o *peer) bool {
 		// The member's last report is outdated if this device has since lost its media while it heard others.
 		mutedAt := o.known().mutedAt
-		heardOthers := l.own.Media == invitation.MediaConnected || l.own.Heard > l.own.clock(mutedAt)+tolerance
+		heardOthers := l.own.Media == protocol.MediaConnected || l.own.Heard > l.own.clock(mutedAt)+tolerance
 		outdated := mutedAt != 0 && heardOthers && mutedAt.Add(tolerance) >= o.lastTrace(s.Now)
-		return o.inCall() && o.Media == invitation.MediaConnected && !outdated
+		return o.inCall() && o.Media == protocol.MediaConnected && !outdated
 	}
 	switch since := p.missingSince(s.Now); {
 	case since == 0, !p.inCall():
@@ -203,11 +203,11 @@ func (l *leg) mayReturnUntil(s *Step, p *peer) Time {
 // mayBeHeardBy reports whether another device may have media from this leg's missing device. The last report of another
 // missing device counts only if this device had media, too.
 func (l *leg) mayBeHeardBy(now Time, p *peer) bool {
-	hadMedia := l.own.Media == invitation.MediaConnected
+	hadMedia := l.own.Media == protocol.MediaConnected
 	switch {
 	case !p.heard():
 		return hadMedia
-	case p.Media != invitation.MediaConnected:
+	case p.Media != protocol.MediaConnected:
 		return false
 	}
 	return hadMedia || p.missingSince(now) == 0

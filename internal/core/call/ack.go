@@ -3,7 +3,7 @@ package call
 import (
 	"time"
 
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 )
 
 // Both legs of a call often change at nearly the same time, for example at the answer and when the media connects. Each
@@ -32,7 +32,7 @@ func (l *leg) ordinaryChange(p *peer, e *Envelope) bool {
 func (p *peer) planReply(now Time, ordinary bool) {
 	upToDate := p.acked || p.ackComing
 	if ordinary && upToDate {
-		p.ackAt = invitation.Earliest(p.ackAt, now.Add(ackDelay))
+		p.ackAt = mono.Earliest(p.ackAt, now.Add(ackDelay))
 	} else {
 		p.replyDue = true
 	}

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 )
 
 func TestAnAcknowledgementWaitsForTheNextSync(t *testing.T) {
@@ -17,7 +17,7 @@ func TestAnAcknowledgementWaitsForTheNextSync(t *testing.T) {
 			t.Fatalf("%s the homes have sent %d Syncs, want %d", when, got, want)
 		}
 	}
-	alice.leg.Media, bob.leg.Media = invitation.MediaConnected, invitation.MediaConnected
+	alice.leg.Media, bob.leg.Media = protocol.MediaConnected, protocol.MediaConnected
 	alice.report()
 	wantSyncs("after alice's change", 1)
 	bob.report()

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 )
 
 // BenchmarkCallOfTwo runs the homes of a call with media, tickets, 18 texts and two minutes of talk.
@@ -16,7 +16,7 @@ func BenchmarkCallOfTwo(b *testing.B) {
 	for b.Loop() {
 		for _, d := range []*device{alice, bob} {
 			d.leg.Answered, d.leg.End = false, nil
-			d.leg.Media, d.leg.Talk = invitation.MediaUnreported, 0
+			d.leg.Media, d.leg.Talk = protocol.MediaUnreported, 0
 			d.leg.LegID++
 			d.leg.KeepsTicket, d.leg.Joinable = true, true
 			d.report()
@@ -28,7 +28,7 @@ func BenchmarkCallOfTwo(b *testing.B) {
 			bob.send(alice, seq+1)
 		}
 		for _, d := range []*device{alice, bob} {
-			d.leg.Media = invitation.MediaConnected
+			d.leg.Media = protocol.MediaConnected
 			d.report()
 		}
 		c.wait(2 * time.Minute)

@@ -7,6 +7,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -237,13 +238,13 @@ func (l *leg) contest(s *Step, rival *Claim) {
 func (l *leg) disown(s *Step, c *Claim) {
 	end := l.finale.end
 	if end == nil {
-		end = &invitation.CallEnd{Reason: invitation.CallHungUp, Talk: l.ownSeat(s.Now).Held}
+		end = &protocol.CallEnd{Reason: invitation.CallHungUp, Talk: l.ownSeat(s.Now).Held}
 		if m := c.Group.Find(l.user()); m != nil && m.Status == ticket.Seated {
 			end.By, end.Moved = l.side, true
 		}
 	}
 	if l.link.awayAt == 0 {
-		s.show(l.home.session.Conn, &invitation.LegView{ID: l.id, LegID: l.own.LegID, End: end, Settled: true})
+		s.show(l.home.session.Conn, &protocol.LegView{ID: l.id, LegID: l.own.LegID, End: end, Settled: true})
 	}
 	l.fire(onDropped)
 }
@@ -289,7 +290,7 @@ func (c *Claim) excludesPair(user invitation.User, leg *Occupant) bool {
 
 // BeginsCall returns the charter of the open call that an invitation would begin. It returns nil if the invitation
 // leads into a call that somebody has answered.
-func BeginsCall(a *invitation.Addition) *ticket.Charter {
+func BeginsCall(a *protocol.Addition) *ticket.Charter {
 	if g := ticket.ParseGroup(a.Seats); g != nil && g.Open() && g.Started == 0 {
 		return &g.Charter
 	}
@@ -299,7 +300,7 @@ func BeginsCall(a *invitation.Addition) *ticket.Charter {
 // PrepareAdd replaces the result of [Home.PrepareAdd] for a send that would begin the claimed call. If the founder
 // still has a seat, the send is a repetition at a home that does not know the call yet. Its invitation then leads into
 // the call like any other add.
-func (c *Claim) PrepareAdd(callee invitation.User) (*invitation.Addition, invitation.Cause) {
+func (c *Claim) PrepareAdd(callee invitation.User) (*protocol.Addition, invitation.Cause) {
 	founder := c.Group.Find(c.Group.Caller)
 	if founder == nil || !seatedOrLost(founder) {
 		return nil, invitation.NoSuchCall

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -116,7 +117,7 @@ func (l *leg) givenUpAt() Time {
 	g := l.group
 	awayForLong := g.mayBeReported && l.stage == talking
 	answers := func(p *peer) bool { return p.heard() && p.seatKept() }
-	showsLife := l.own.Media == invitation.MediaConnected || g.ringRenewed || l.anyPeer(answers)
+	showsLife := l.own.Media == protocol.MediaConnected || g.ringRenewed || l.anyPeer(answers)
 	if !g.claiming.closed || !awayForLong || showsLife {
 		return 0
 	}
@@ -129,7 +130,7 @@ func (l *leg) endIfGivenUp(s *Step) {
 	if s.reached(l.givenUpAt()) {
 		l.group.cameLate = true // any home that has answered knows only the ticket of another late device
 		l.sighting.live = false // so that such a home does not count the absence as talk time
-		l.endCall(s, invitation.CallEnd{Reason: invitation.CallLost, By: l.side}, endedBefore)
+		l.endCall(s, protocol.CallEnd{Reason: invitation.CallLost, By: l.side}, endedBefore)
 		if end := l.finale.end; end != nil && !l.own.hadMedia() {
 			// The ticket knows the others only until it was issued.
 			end.Talk = max(end.Talk, l.talkIfPresent(s.Now, l.link.openedAt))

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -71,7 +72,7 @@ func TestTwoLateHangUpsEndACallWhoseClaimExpires(t *testing.T) {
 			c.wait(5 * time.Second)
 
 			hangUpLate := func(d *device, node int, others ...*device) {
-				d.leg.End = &invitation.CallEnd{Reason: invitation.CallHungUp, By: d.leg.Side}
+				d.leg.End = &protocol.CallEnd{Reason: invitation.CallHungUp, By: d.leg.Side}
 				d.connect(node)
 				d.resumeGroup("alice", 20*time.Second, others...)
 			}

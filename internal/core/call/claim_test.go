@@ -8,6 +8,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -26,7 +27,7 @@ func (c *cluster) resumeClaimed(charter ticket.Charter, users ...invitation.User
 		group := &ticket.Group{Charter: charter, Members: append(slices.Clone(members), alice)}
 		holder := ticket.Holder{ID: callID, User: d.User, Device: d.Name, Side: d.leg.Side, LegID: d.leg.LegID}
 		d.leg.Ticket = c.config.Keys.Seal(holder, &ticket.Ticket{IssuedAt: d.node.WallClock(), Group: group, Arrived: true})
-		d.leg.Group, d.leg.Joinable = &invitation.LegGroup{ID: callID}, true
+		d.leg.Group, d.leg.Joinable = &protocol.LegGroup{ID: callID}, true
 		d.answer()
 		slices.Reverse(members) // a ticket has its holder first
 	}

@@ -12,7 +12,9 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/home"
 	"github.com/ringfleet/ringfleet/internal/core/lease"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/session"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/internal/verify/sim/host"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -88,7 +90,7 @@ func newCluster(t *testing.T, older ...int) *cluster {
 
 func (n *node) useLeases() {
 	n.UseLeases(lease.Config{
-		Behind:  func(facts.Member) (from, until invitation.Time) { return 0, 0 },
+		Behind:  func(facts.Member) (from, until mono.Time) { return 0, 0 },
 		Enqueue: func(f func()) { n.post(n.View.Self, func(*node) { f() }) },
 		After:   func(d time.Duration, f func()) { n.leaseTickAt, n.leaseTick = n.now.Add(d), f },
 		Send: func(to facts.Member, m *lease.Message) {
@@ -168,8 +170,8 @@ func (c *cluster) wait(d time.Duration) {
 		next := end
 		for _, n := range c.nodes {
 			if !n.down {
-				next = invitation.Earliest(next, n.Deadline())
-				next = invitation.Earliest(next, n.leaseTickAt)
+				next = mono.Earliest(next, n.Deadline())
+				next = mono.Earliest(next, n.leaseTickAt)
 			}
 		}
 		c.now = max(c.now, next)
@@ -187,7 +189,7 @@ func (n *node) SendToNode(m *facts.Message) {
 	}
 }
 
-func (n *node) SendToDevice(conn uint64, down *invitation.Down) {
+func (n *node) SendToDevice(conn uint64, down *protocol.Down) {
 	for _, d := range n.devices {
 		if d.conn != conn {
 			continue
@@ -255,7 +257,7 @@ func (c *cluster) busy(user invitation.User) bool {
 }
 
 // wantEvent fails unless the back end received exactly one event for the end of the call.
-func (c *cluster) wantEvent(want invitation.CallEnd) {
+func (c *cluster) wantEvent(want protocol.CallEnd) {
 	c.t.Helper()
 	if len(c.events) != 1 || c.events[0].End != want || c.events[0].OneSided {
 		c.t.Errorf("the back end got %+v, want one event with %+v", c.events, want)
@@ -281,12 +283,12 @@ type device struct {
 	cluster     *cluster
 	node        *node
 	conn, stamp uint64
-	leg         invitation.Leg
+	leg         protocol.Leg
 	silentAt    call.Time // 0: it answers pings
-	got         []*invitation.Talk
-	frames      []*invitation.Down // of its present connection
-	words       []invitation.Word  // for its logins
-	stay        uint64             // in the tickets of resumeGroup
+	got         []*protocol.Talk
+	frames      []*protocol.Down  // of its present connection
+	words       []invitation.Word // for its logins
+	stay        uint64            // in the tickets of resumeGroup
 }
 
 var callID = invitation.NewID("alice", "phone", "key")
@@ -296,7 +298,7 @@ var callID = invitation.NewID("alice", "phone", "key")
 func (c *cluster) online(user invitation.User, name invitation.Device, node int) *device {
 	d := &device{Device: facts.Device{User: user, Name: name}, cluster: c}
 	c.devices = append(c.devices, d)
-	d.leg = invitation.Leg{ID: callID, LegID: uint32(len(c.devices)), Side: invitation.Callee, Peer: "alice"}
+	d.leg = protocol.Leg{ID: callID, LegID: uint32(len(c.devices)), Side: invitation.Callee, Peer: "alice"}
 	if user == "alice" {
 		d.leg.Side, d.leg.Peer = invitation.Caller, "bob"
 	}
@@ -335,16 +337,16 @@ func (d *device) connect(node int) {
 func (d *device) disconnect() { d.node.do(func() { d.node.Disconnect(d.Device, d.conn) }) }
 
 // queue sends a frame, which the node handles together with the next input of the cluster.
-func (d *device) queue(t invitation.Talk) {
-	d.cluster.post(d.node.View.Self, func(n *node) { n.FromDevice(d.Device, d.conn, &invitation.Up{Talk: &t}) })
+func (d *device) queue(t protocol.Talk) {
+	d.cluster.post(d.node.View.Self, func(n *node) { n.FromDevice(d.Device, d.conn, &protocol.Up{Talk: &t}) })
 }
 
-func (d *device) say(t invitation.Talk) {
+func (d *device) say(t protocol.Talk) {
 	d.queue(t)
 	d.cluster.deliver()
 }
 
-func (d *device) report() { d.say(invitation.Talk{Leg: new(d.leg)}) }
+func (d *device) report() { d.say(protocol.Talk{Leg: new(d.leg)}) }
 
 func (d *device) answer() {
 	d.leg.Answered, d.leg.Busy, d.leg.PeerDevice, d.leg.PeerSeen = true, true, "phone", true
@@ -352,7 +354,7 @@ func (d *device) answer() {
 }
 
 func (d *device) hangUp() {
-	d.leg.End = &invitation.CallEnd{Reason: invitation.CallHungUp, By: d.leg.Side}
+	d.leg.End = &protocol.CallEnd{Reason: invitation.CallHungUp, By: d.leg.Side}
 	d.report()
 }
 
@@ -363,12 +365,12 @@ func (d *device) acknowledge() {
 }
 
 func (d *device) send(to *device, seq uint32) {
-	d.say(invitation.Talk{Message: &invitation.CallMessage{ID: callID, PeerLegID: to.leg.LegID, Seq: seq, Text: "text"}})
+	d.say(protocol.Talk{Message: &protocol.CallMessage{ID: callID, PeerLegID: to.leg.LegID, Seq: seq, Text: "text"}})
 }
 
 // view returns the last view; the zero value if there is none.
-func (d *device) view() invitation.LegView {
-	last := &invitation.LegView{}
+func (d *device) view() protocol.LegView {
+	last := &protocol.LegView{}
 	for _, t := range d.got {
 		last = cmp.Or(t.View, last)
 	}
@@ -377,7 +379,7 @@ func (d *device) view() invitation.LegView {
 
 // sees reports whether the last view lists the other device as connected.
 func (d *device) sees(other *device) bool {
-	want := invitation.PeerLeg{LegID: other.leg.LegID, Device: other.Name, Connected: true}
+	want := protocol.PeerLeg{LegID: other.leg.LegID, Device: other.Name, Connected: true}
 	return slices.Contains(d.view().Peers, want)
 }
 
@@ -393,7 +395,7 @@ func (d *device) messages() (n int) {
 // wantEnd fails unless the last view has this reason and side. The reason 0 stands for no end.
 func (d *device) wantEnd(reason invitation.CallEndReason, by invitation.Side) {
 	d.cluster.t.Helper()
-	if got := cmp.Or(d.view().End, &invitation.CallEnd{}); got.Reason != reason || got.By != by {
+	if got := cmp.Or(d.view().End, &protocol.CallEnd{}); got.Reason != reason || got.By != by {
 		d.cluster.t.Fatalf("%s has the end %+v, want %v by %v", d.User, *got, reason, by)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -22,7 +23,7 @@ import (
 const maxCovered = invitation.MaxRoster * invitation.MaxRoster / 2
 
 // keptOut is the end of a stay that may-invite has not allowed.
-var keptOut = invitation.CallEnd{Reason: invitation.CallHungUp, Text: string(invitation.MemberRemoved)}
+var keptOut = protocol.CallEnd{Reason: invitation.CallHungUp, Text: string(invitation.MemberRemoved)}
 
 // consent is what a leg knows of the back end's answers about its group.
 type consent struct {
@@ -95,13 +96,13 @@ func (l *leg) askConsent(s *Step) {
 }
 
 // hungUpByUser reports whether a device has chosen to end a stay. end is nil if it is unknown.
-func hungUpByUser(end *invitation.CallEnd) bool {
+func hungUpByUser(end *protocol.CallEnd) bool {
 	return end != nil && end.Reason == invitation.CallHungUp && end.By != 0
 }
 
 // consentsToJoin reports whether this leg's user may talk to all members of a roster, and otherwise asks. lastEnd is
 // the end of the user's last stay, or nil.
-func (l *leg) consentsToJoin(s *Step, known *ticket.Group, lastEnd *invitation.CallEnd) bool {
+func (l *leg) consentsToJoin(s *Step, known *ticket.Group, lastEnd *protocol.CallEnd) bool {
 	g := l.group
 	returns := known.Find(l.user()).Status != ticket.Invited
 	if g.required && returns && !hungUpByUser(lastEnd) {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -21,13 +22,13 @@ const (
 
 var (
 	// timeIsUp is the end of a call that has reached its time limit.
-	timeIsUp = invitation.CallEnd{Reason: invitation.CallHungUp, TimeLimit: true}
+	timeIsUp = protocol.CallEnd{Reason: invitation.CallHungUp, TimeLimit: true}
 	// noRoom is the end for the later of two users who have taken the last seat at the same time.
-	noRoom = invitation.CallEnd{Reason: invitation.CallLimitExceeded, Text: string(invitation.CallFull)}
+	noRoom = protocol.CallEnd{Reason: invitation.CallLimitExceeded, Text: string(invitation.CallFull)}
 )
 
 // byLimit reports whether the homes have ended a call by their own timers, and not on anybody's request.
-func byLimit(end *invitation.CallEnd) bool { return end.TimeLimit || end.NoMedia }
+func byLimit(end *protocol.CallEnd) bool { return end.TimeLimit || end.NoMedia }
 
 // decide frees the seats that were left or lost. It ends the leg if no other seat is held, if its time is up, or if its
 // own device is gone.
@@ -51,7 +52,7 @@ func (l *leg) decide(s *Step) {
 	case alone:
 		l.endWithout(s, l.last())
 	case l.cutOff(s):
-		l.endCall(s, invitation.CallEnd{Reason: invitation.CallLost, By: l.side}, endedHere)
+		l.endCall(s, protocol.CallEnd{Reason: invitation.CallLost, By: l.side}, endedHere)
 	case s.reached(l.ownSeatLostAt(s)):
 		l.giveUp(s)
 	}
@@ -73,7 +74,7 @@ func (l *leg) freeSeats(s *Step) {
 }
 
 // depart notes that a user no longer has a seat. end is nil if the home has it already, or does not know it.
-func (l *leg) depart(now Time, p *peer, status ticket.Status, end *invitation.CallEnd) {
+func (l *leg) depart(now Time, p *peer, status ticket.Status, end *protocol.CallEnd) {
 	if p.seatKept() {
 		p.stopClock(now)
 		p.goneAt, p.inquireAt = now, 0
@@ -212,16 +213,16 @@ func (l *leg) endWithout(s *Step, p *peer) {
 }
 
 // departure returns how another user has left.
-func (l *leg) departure(p *peer) invitation.CallEnd {
+func (l *leg) departure(p *peer) protocol.CallEnd {
 	switch {
 	case p.end != nil:
 		return *p.end
 	case p.status == ticket.Lost:
-		return invitation.CallEnd{Reason: cmp.Or(p.Vacated, invitation.CallLost), By: opposite(l.side)}
+		return protocol.CallEnd{Reason: cmp.Or(p.Vacated, invitation.CallLost), By: opposite(l.side)}
 	case p.status == ticket.Removed:
-		return invitation.CallEnd{Reason: invitation.CallHungUp}
+		return protocol.CallEnd{Reason: invitation.CallHungUp}
 	}
-	return invitation.CallEnd{Reason: invitation.CallHungUp, By: opposite(l.side)}
+	return protocol.CallEnd{Reason: invitation.CallHungUp, By: opposite(l.side)}
 }
 
 // surplus reports whether the leg has just entered a call that was full without it.
@@ -236,7 +237,7 @@ func (l *leg) surplus(now Time) bool {
 // and the device may have a newer home. If their devices are missing, too, this home reports that its own user is lost.
 // It reports the other users and the end of the call only when no two of them can return.
 func (l *leg) giveUp(s *Step) {
-	end := invitation.CallEnd{Reason: cmp.Or(l.own.Vacated, invitation.CallLost), By: l.side}
+	end := protocol.CallEnd{Reason: cmp.Or(l.own.Vacated, invitation.CallLost), By: l.side}
 	if !l.othersGoOn(s.Now) || !l.anyPeer((*peer).seatKept) {
 		l.endCall(s, end, endedHere)
 		return

@@ -6,6 +6,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/call/record"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -60,7 +61,7 @@ type link struct {
 func (k *link) silent(at Time) bool { return at.Sub(k.signAt) > tolerance }
 
 // reportedLeg returns the record for the first report of a leg to this home.
-func reportedLeg(s *Step, h *Home, r *invitation.Leg) *leg {
+func reportedLeg(s *Step, h *Home, r *protocol.Leg) *leg {
 	l := newLeg(s, h, r.ID, r.Side, facts.Device{User: r.Peer, Name: r.PeerDevice})
 	l.own.LegID = r.LegID
 	l.beginSighting(r)
@@ -84,7 +85,7 @@ func reportedLeg(s *Step, h *Home, r *invitation.Leg) *leg {
 }
 
 // takeInvitation applies what the home knows of the invitation to a call of two.
-func (l *leg) takeInvitation(s *Step, r *invitation.Leg) {
+func (l *leg) takeInvitation(s *Step, r *protocol.Leg) {
 	if caller, ok := s.Home.CallerOf(r.ID); ok && r.Side == invitation.Callee && caller.Device.User == r.Peer {
 		l.trust.permission, l.peers[0] = permitted, newPeer(s.Now, caller.Device)
 		l.peers[0].node = caller.Node
@@ -96,7 +97,7 @@ func (l *leg) takeInvitation(s *Step, r *invitation.Leg) {
 }
 
 // resumeTalk seats a new leg whose device has answered before it came to this home.
-func (l *leg) resumeTalk(s *Step, r *invitation.Leg) {
+func (l *leg) resumeTalk(s *Step, r *protocol.Leg) {
 	o := &l.own
 	l.stage, l.link.cameBack = talking, true
 	o.Source, l.link.signAt = Reported, s.Now
@@ -108,7 +109,7 @@ func (l *leg) resumeTalk(s *Step, r *invitation.Leg) {
 }
 
 // report merges a report of the device.
-func (l *leg) report(s *Step, r *invitation.Leg) {
+func (l *leg) report(s *Step, r *protocol.Leg) {
 	if l.link.awayAt != 0 && l.stage != moved && l.stage != ended {
 		l.beginSighting(r)
 	}
@@ -141,7 +142,7 @@ func (l *leg) report(s *Step, r *invitation.Leg) {
 }
 
 // returned handles the first report on a new connection.
-func (l *leg) returned(now Time, r *invitation.Leg) {
+func (l *leg) returned(now Time, r *protocol.Leg) {
 	k := &l.link
 	k.awayAt, k.reportedAt = 0, now
 	k.ticketAt, k.endShown = 0, false
@@ -157,7 +158,7 @@ func (l *leg) returned(now Time, r *invitation.Leg) {
 
 // reportAnswer starts the seat's clock. A later report can still move the start back, because the first one may have
 // been delayed.
-func (l *leg) reportAnswer(s *Step, r *invitation.Leg) {
+func (l *leg) reportAnswer(s *Step, r *protocol.Leg) {
 	if !r.Answered {
 		return
 	}
@@ -187,7 +188,7 @@ func (l *leg) reportAnswer(s *Step, r *invitation.Leg) {
 }
 
 // reportEnd handles the first report of an end by the device.
-func (l *leg) reportEnd(s *Step, r *invitation.Leg) {
+func (l *leg) reportEnd(s *Step, r *protocol.Leg) {
 	end, from := l.endOf(s.Now, r)
 	known := l.finale.end
 	agrees := known != nil && r.End.Reason == known.Reason
@@ -218,8 +219,8 @@ func (l *leg) reportEnd(s *Step, r *invitation.Leg) {
 }
 
 // endOf returns what the home believes of an end that the device reports.
-func (l *leg) endOf(now Time, r *invitation.Leg) (invitation.CallEnd, origin) {
-	end := invitation.CallEnd{Reason: r.End.Reason, By: l.side}
+func (l *leg) endOf(now Time, r *protocol.Leg) (protocol.CallEnd, origin) {
+	end := protocol.CallEnd{Reason: r.End.Reason, By: l.side}
 	switch {
 	case r.End.TimeLimit && l.maxTalk() != 0 && min(r.Talk, l.own.clock(now)) >= l.maxTalk()-tolerance:
 		return timeIsUp, endedHere
@@ -289,7 +290,7 @@ func (l *leg) loginEnded(s *Step, why invitation.CallEndReason) {
 	case l.waitsForJoin(s):
 		l.vacate(s.Now, why)
 	default:
-		l.endCall(s, invitation.CallEnd{Reason: why, By: l.side}, endedHere)
+		l.endCall(s, protocol.CallEnd{Reason: why, By: l.side}, endedHere)
 		l.fire(onDeviceEnded)
 	}
 }

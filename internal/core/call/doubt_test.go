@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -79,7 +80,7 @@ func TestCallThatEndedDuringAPauseCannotBeEndedAgain(t *testing.T) {
 			alice, _ := c.endDuringPause()
 			end(c, alice)
 			c.wait(time.Hour)
-			c.wantEvent(invitation.CallEnd{Reason: hungUp, By: caller, Talk: 26 * time.Second})
+			c.wantEvent(protocol.CallEnd{Reason: hungUp, By: caller, Talk: 26 * time.Second})
 			c.wantNoState()
 		})
 	}
@@ -106,7 +107,7 @@ func TestCallThatEndedDuringAPauseDoesNotFollowTheNextLogin(t *testing.T) {
 		bob.wantInCall(false)
 	}
 	c.wait(time.Hour)
-	c.wantEvent(invitation.CallEnd{Reason: hungUp, By: caller, Talk: 26 * time.Second})
+	c.wantEvent(protocol.CallEnd{Reason: hungUp, By: caller, Talk: 26 * time.Second})
 }
 
 func TestGroupThatEndedDuringAPauseIsNeitherListedNorClaimed(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/call/record"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -90,8 +91,8 @@ func (l *leg) draft(now Time, subject record.Key) (d Draft, talk time.Duration, 
 	r := l.measure(now, subject)
 	q = qualityOfTalk(&r, r.Talk)
 	q.Estimated = true
-	if q.Media != invitation.MediaResultConnected && r.Talk < mediaTime {
-		q.Media = invitation.MediaResultUnknown
+	if q.Media != protocol.MediaResultConnected && r.Talk < mediaTime {
+		q.Media = protocol.MediaResultUnknown
 	}
 	d.Idle = min(max(l.callClock(now)-r.Until, 0), l.own.clock(now))
 	d.Talking = l.stage.seated() && d.Idle <= tolerance
@@ -99,9 +100,9 @@ func (l *leg) draft(now Time, subject record.Key) (d Draft, talk time.Duration, 
 }
 
 // draftEnd returns the leg's end without its text, or a loss if it has not ended.
-func (l *leg) draftEnd() invitation.CallEnd {
+func (l *leg) draftEnd() protocol.CallEnd {
 	if l.finale.end == nil {
-		return invitation.CallEnd{Reason: invitation.CallLost, By: l.side}
+		return protocol.CallEnd{Reason: invitation.CallLost, By: l.side}
 	}
 	end := *l.finale.end
 	end.Text = ""

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/call"
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 )
 
 // awaitingPermission returns a call whose homes are both new, and have no answer from may-invite yet.
@@ -31,7 +31,7 @@ func TestHangUpKeepsItsTextAtAHomeThatAwaitsPermission(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t)
 			alice, bob := c.awaitingPermission()
-			alice.leg.End = &invitation.CallEnd{Reason: hungUp, By: caller, Text: "bye"}
+			alice.leg.End = &protocol.CallEnd{Reason: hungUp, By: caller, Text: "bye"}
 			alice.report()
 			c.wait(test.answerAfter)
 			early := bob.view().End
@@ -44,7 +44,7 @@ func TestHangUpKeepsItsTextAtAHomeThatAwaitsPermission(t *testing.T) {
 			bob.acknowledge()
 			c.wait(time.Minute)
 			if test.permitted {
-				c.wantEvent(invitation.CallEnd{Reason: hungUp, By: caller, Text: test.forEvents})
+				c.wantEvent(protocol.CallEnd{Reason: hungUp, By: caller, Text: test.forEvents})
 			}
 		})
 	}
@@ -65,7 +65,7 @@ func TestHangUpKeepsItsTextIfOnlyItsSendersHomeIsNew(t *testing.T) {
 	c.wait(20 * time.Second)
 	c.hookDown, c.mayInvite = false, true
 	alice.connect(2)
-	alice.leg.End = &invitation.CallEnd{Reason: hungUp, By: caller, Text: "bye"}
+	alice.leg.End = &protocol.CallEnd{Reason: hungUp, By: caller, Text: "bye"}
 	bob.got = nil
 	alice.report()
 	bob.wantEnd(hungUp, caller)
@@ -79,7 +79,7 @@ func TestHangUpKeepsItsTextIfOnlyItsSendersHomeIsNew(t *testing.T) {
 func TestReconnectsDoNotProlongTheWaitOfAHangUp(t *testing.T) {
 	c := newCluster(t)
 	alice, bob := c.awaitingPermission()
-	alice.leg.End = &invitation.CallEnd{Reason: hungUp, By: caller, Text: "bye"}
+	alice.leg.End = &protocol.CallEnd{Reason: hungUp, By: caller, Text: "bye"}
 	alice.report()
 	c.wait(6 * time.Second)
 	alice.connect(0)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/call/record"
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -22,7 +23,7 @@ import (
 // In each case the other homes can still deny the seat, because they know that it was left (roster.go).
 
 // reportGroup applies what the device knows of its group, if the home knows nothing better.
-func (l *leg) reportGroup(s *Step, r *invitation.Leg) {
+func (l *leg) reportGroup(s *Step, r *protocol.Leg) {
 	g := l.group
 	awayForLong := l.stage.seated() && s.Now.Sub(l.link.signAt) > s.Config.Grace
 	if awayForLong && l.link.awayAt != 0 {
@@ -169,7 +170,7 @@ func (l *leg) showFirstTicket(s *Step) {
 	if !isNewGuest || !hasLeg || g.ticketConn == conn || s.Config.Keys == nil {
 		return
 	}
-	v := &invitation.LegView{ID: l.id, LegID: l.own.LegID}
+	v := &protocol.LegView{ID: l.id, LegID: l.own.LegID}
 	if g.ticketConn != 0 { // the device may be in the call by now, and takes each view as its whole state
 		v = l.view(s.Now)
 	}
@@ -220,8 +221,8 @@ func (l *leg) mayArriveUntil() Time {
 func (l *leg) dismiss(s *Step) {
 	l.emit(s)
 	if l.link.awayAt == 0 {
-		end := cmp.Or(l.finale.end, &invitation.CallEnd{Reason: invitation.CallLost, By: l.side, Talk: l.ownSeat(s.Now).Held})
-		s.show(l.home.session.Conn, &invitation.LegView{ID: l.id, LegID: l.own.LegID, End: end, Settled: true})
+		end := cmp.Or(l.finale.end, &protocol.CallEnd{Reason: invitation.CallLost, By: l.side, Talk: l.ownSeat(s.Now).Held})
+		s.show(l.home.session.Conn, &protocol.LegView{ID: l.id, LegID: l.own.LegID, End: end, Settled: true})
 	}
 	l.fire(onDropped)
 }

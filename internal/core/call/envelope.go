@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -51,10 +52,10 @@ type Sync struct {
 	AwayFor  time.Duration
 	Limit    Limit
 
-	End     *invitation.CallEnd // nil: the leg goes on
-	Done    bool                // the sender's device knows the end, or its login is over
-	Follows bool                // the sender has its end from the receiver
-	Doubted bool                // the call may have ended elsewhere while the sender was paused or cut off
+	End     *protocol.CallEnd // nil: the leg goes on
+	Done    bool              // the sender's device knows the end, or its login is over
+	Follows bool              // the sender has its end from the receiver
+	Doubted bool              // the call may have ended elsewhere while the sender was paused or cut off
 	Event   Event
 
 	// Observations is the encoded log of an answered call of two. Nodes of earlier releases send none.
@@ -69,7 +70,7 @@ type Sync struct {
 	Group *GroupSync // nil: the call has two users, or the sender has no seat in it
 }
 
-// Text is an [invitation.CallMessage] on its way between two legs.
+// Text is an [protocol.CallMessage] on its way between two legs.
 type Text struct {
 	ID       invitation.ID
 	From, To uint32 // leg ids
@@ -90,13 +91,13 @@ func NewText(from, to facts.Address, t Text) *Envelope {
 	return &both.envelope
 }
 
-// PeerText is an [invitation.PeerMessage] on its way to a user.
+// PeerText is an [protocol.PeerMessage] on its way to a user.
 type PeerText struct {
 	Stream, Seq uint32
 	Text        string
 }
 
-// Receipt is an [invitation.PeerReceipt] on its way to the device that has sent the text.
+// Receipt is an [protocol.PeerReceipt] on its way to the device that has sent the text.
 type Receipt struct {
 	Stream, Seq uint32
 	Offline     bool

@@ -5,6 +5,8 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/call/record"
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -70,7 +72,7 @@ func (l *leg) owesEvents(now Time) bool { return l.nextEventAt(now) != 0 }
 func (l *leg) nextEventAt(now Time) Time {
 	at := l.eventAt(now)
 	if l.group != nil {
-		l.eachStayEventAt(now, func(next Time) { at = invitation.Earliest(at, next) })
+		l.eachStayEventAt(now, func(next Time) { at = mono.Earliest(at, next) })
 	}
 	return at
 }
@@ -189,7 +191,7 @@ func (l *leg) staysOn(now Time, p *peer) bool {
 	if !p.inCall() || p.aliveAt(now) < now || p.heardAt < l.finale.at {
 		return false
 	}
-	mediaFailed := l.own.Media == invitation.MediaStopped && l.own.Heard < l.ownSeat(now).Held-tolerance
+	mediaFailed := l.own.Media == protocol.MediaStopped && l.own.Heard < l.ownSeat(now).Held-tolerance
 	return !mediaFailed && l.othersGoOn(now)
 }
 
@@ -245,12 +247,12 @@ func (l *leg) emitEnd(s *Step) {
 
 // endOfCall returns the departure that has ended the whole call. A departure after which the call went on is not the
 // reason. If the last two users have left together, a user's action wins over a home's conclusion.
-func (l *leg) endOfCall() invitation.CallEnd {
+func (l *leg) endOfCall() protocol.CallEnd {
 	f, p := &l.finale, l.last()
 	waitedAlone := p.goneAt != 0 && p.goneAt < f.at && !f.alone
 	switch {
 	case l.hasStaleWait(): // any other reason could outrank the event of a longer call
-		return invitation.CallEnd{Reason: invitation.CallLost, By: l.side}
+		return protocol.CallEnd{Reason: invitation.CallLost, By: l.side}
 	case waitedAlone, !p.answered():
 		return *f.end
 	case f.wentOn && !p.seatKept() && p.goneAt > f.at:
@@ -261,7 +263,7 @@ func (l *leg) endOfCall() invitation.CallEnd {
 	return *f.end
 }
 
-func (l *leg) aboutEnd(end invitation.CallEnd, talk time.Duration, q Quality) *Ended {
+func (l *leg) aboutEnd(end protocol.CallEnd, talk time.Duration, q Quality) *Ended {
 	twoSided := l.anyPeer(func(p *peer) bool { return p.heard() && p.answered() })
 	twoSided = twoSided || l.inheritsConfirmation()
 	end.Talk = talk

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -118,7 +119,7 @@ type GroupSync struct {
 	ticket.Group
 
 	Guests  []Guest
-	YourEnd *invitation.CallEnd // how the receiver's seat has ended; nil: it has not, or that is not known
+	YourEnd *protocol.CallEnd // how the receiver's seat has ended; nil: it has not, or that is not known
 }
 
 func newGroup(s *Step) *group { return &group{consent: consent{required: s.Config.Restricted}} }
@@ -235,7 +236,7 @@ func (l *leg) adoptForm(s *Step, in *Sync) bool {
 		return false
 	default:
 		if l.own.Details == nil || !l.own.Details.Groups { // the user has just moved to an app that does not know groups
-			end := invitation.CallEnd{Reason: invitation.CallHungUp, Text: string(invitation.GroupsUnsupported)}
+			end := protocol.CallEnd{Reason: invitation.CallHungUp, Text: string(invitation.GroupsUnsupported)}
 			l.endCall(s, end, endedHere)
 		}
 		l.becomeGroup(s, in.Group.Charter)

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -57,7 +59,7 @@ type guest struct {
 	keepUntil Time
 	rings     bool // the device's invitation has not ended
 	confirmed bool
-	transfer  bool // see [invitation.Adder]
+	transfer  bool // see [protocol.Adder]
 	canceled  bool // the home has asked for the end of the ring
 	overtaken bool // the user has joined the call without this invitation, which still rings
 	standsIn  bool // see standInFor
@@ -107,7 +109,7 @@ func (h *Home) guests() []guest {
 
 // PrepareAdd returns what the invitation of a send with Adds has to carry, or why it cannot be sent.
 // After the cause NodeRecovering the sender should try again soon.
-func (h *Home) PrepareAdd(s *Step, send *invitation.Call) (*invitation.Addition, invitation.Cause) {
+func (h *Home) PrepareAdd(s *Step, send *protocol.Call) (*protocol.Addition, invitation.Cause) {
 	h.Update(s)
 	known, why := h.groupOf(s, send)
 	if why != "" {
@@ -130,7 +132,7 @@ func (h *Home) PrepareAdd(s *Step, send *invitation.Call) (*invitation.Addition,
 }
 
 // additionFor returns what an invitation to a call has to carry, or why the callee cannot enter the call.
-func additionFor(known *ticket.Group, callee invitation.User) (*invitation.Addition, invitation.Cause) {
+func additionFor(known *ticket.Group, callee invitation.User) (*protocol.Addition, invitation.Cause) {
 	m, a := known.Find(callee), known.Addition(callee)
 	switch {
 	case m != nil && m.Status == ticket.Removed:
@@ -147,7 +149,7 @@ func present(m *ticket.Member) bool { return m.Status == ticket.Seated && !m.Awa
 
 // groupOf returns the call to which a send adds a user. A leg that is new to this home must first hear from the other
 // members, who may know that its user has left.
-func (h *Home) groupOf(s *Step, send *invitation.Call) (*ticket.Group, invitation.Cause) {
+func (h *Home) groupOf(s *Step, send *protocol.Call) (*ticket.Group, invitation.Cause) {
 	l := h.named(send.Adds.To)
 	if !s.Home.KnowsGroups() {
 		return nil, invitation.GroupsUnsupported
@@ -181,7 +183,7 @@ func (h *Home) groupOf(s *Step, send *invitation.Call) (*ticket.Group, invitatio
 
 // awaitsMembers reports whether a send must wait for the homes of the other members. A ring that the host brings along
 // has begun already. It waits only for the first member who confirms the seat, and not for all of them.
-func (l *leg) awaitsMembers(now Time, send *invitation.Call) bool {
+func (l *leg) awaitsMembers(now Time, send *protocol.Call) bool {
 	unconfirmed := !l.group.accepted && !l.lone() // the back end may have removed this user
 	if l.bringsOwnRing(send) {
 		return unconfirmed
@@ -209,7 +211,7 @@ func (l *leg) pairAsGroup(s *Step) (*ticket.Group, invitation.Cause) {
 }
 
 // Overhear replaces Update after the device's home has got a message from the device, other than a Talk.
-func (h *Home) Overhear(s *Step, up *invitation.Up) {
+func (h *Home) Overhear(s *Step, up *protocol.Up) {
 	d := h.session.Device
 	if w := up.Word; w != nil && w.Kind == invitation.WordConfirmed {
 		h.confirmGuest(s, w.ID)
@@ -232,14 +234,14 @@ func (h *Home) Overhear(s *Step, up *invitation.Up) {
 // Expect makes the members wait for a user whom the agent has invited, with the result of PrepareAdd. The agent renews the
 // wait while its invitation rings, and ends it with the duration 0, even after this device has left. Expect reports
 // whether the device is still in the call. The zero id says that a prepared add has failed.
-func (h *Home) Expect(s *Step, id invitation.ID, user invitation.User, a *invitation.Addition, d time.Duration) bool {
+func (h *Home) Expect(s *Step, id invitation.ID, user invitation.User, a *protocol.Addition, d time.Duration) bool {
 	return h.HoldRing(s, id, user, a, d, Ring{})
 }
 
 // HoldRing is like Expect, and also makes the member hold the ring. It cancels a ring that it knows to have ended,
 // or for which nobody waits.
 func (h *Home) HoldRing(
-	s *Step, id invitation.ID, user invitation.User, a *invitation.Addition, d time.Duration, r Ring,
+	s *Step, id invitation.ID, user invitation.User, a *protocol.Addition, d time.Duration, r Ring,
 ) bool {
 	if l := h.inCall(a.Roster.ID); l != nil && id.IsZero() {
 		delete(l.adding, user)
@@ -297,7 +299,7 @@ func (h *Home) guestOf(id invitation.ID) *guest {
 }
 
 // expect adds a guest. It replaces an earlier invitation of that user to the call.
-func (h *Home) expect(s *Step, g guest, a *invitation.Addition) {
+func (h *Home) expect(s *Step, g guest, a *protocol.Addition) {
 	known := ticket.ParseGroup(a.Seats)
 	if known == nil || len(known.Members) == 0 || h.guestOf(g.invitation) != nil {
 		return
@@ -353,7 +355,7 @@ func (h *Home) updateGroups(s *Step) {
 		h.updateGuest(s, g)
 		kept := s.Now < g.keepUntil
 		if kept {
-			all.due = invitation.Earliest(all.due, g.keepUntil)
+			all.due = mono.Earliest(all.due, g.keepUntil)
 		}
 		needed := kept || g.live(s.Now)
 		if needed && h.inCall(g.charter.ID) == nil {
@@ -396,7 +398,7 @@ func (h *Home) updateGuest(s *Step, g *guest) {
 	}
 	h.standInFor(s, l, g)
 	if l != nil {
-		h.groups.due = invitation.Earliest(h.groups.due, l.remind(s, g))
+		h.groups.due = mono.Earliest(h.groups.due, l.remind(s, g))
 	}
 	if s.reached(g.briefAt) {
 		g.briefAt = s.Now.Add(briefGuests)
@@ -409,7 +411,7 @@ func (h *Home) updateGuest(s *Step, g *guest) {
 	if l != nil && l.ringsOn(g) {
 		h.briefChanges(s, l, g)
 	}
-	h.groups.due = invitation.Earliest(h.groups.due, g.briefAt)
+	h.groups.due = mono.Earliest(h.groups.due, g.briefAt)
 	if !g.rings {
 		h.groups.due = min(h.groups.due, g.until)
 	}

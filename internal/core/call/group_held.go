@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -137,7 +138,7 @@ func (l *leg) remind(s *Step, g *guest) Time {
 }
 
 // Withdraw notes that the device has canceled an add, so that no reminder resumes its ring.
-func (h *Home) Withdraw(add *invitation.Add) {
+func (h *Home) Withdraw(add *protocol.Add) {
 	l, d := h.named(add.To), h.session.Device
 	if l == nil {
 		return

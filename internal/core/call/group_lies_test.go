@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -30,7 +31,7 @@ func newTrio(t *testing.T, carolsLimit time.Duration) *trio {
 		g := &ticket.Group{Detailed: true, Charter: ticket.Charter{
 			ID: callID, Caller: "alice", Callee: "bob", Started: d.node.WallClock(),
 		}}
-		d.leg.Group = &invitation.LegGroup{ID: callID}
+		d.leg.Group = &protocol.LegGroup{ID: callID}
 		for i, m := range append([]*device{d}, all...) {
 			if i > 0 && m == d {
 				continue
@@ -48,7 +49,7 @@ func newTrio(t *testing.T, carolsLimit time.Duration) *trio {
 		d.leg.Group.Hears = d.leg.Group.Users
 		holder := ticket.Holder{ID: callID, User: d.User, Device: d.Name, Side: d.leg.Side, LegID: d.leg.LegID}
 		d.leg.Ticket = c.config.Keys.Seal(holder, &ticket.Ticket{IssuedAt: g.Started, Group: g, Arrived: true})
-		d.leg.Joinable, d.leg.KeepsTicket, d.leg.Media = true, true, invitation.MediaConnected
+		d.leg.Joinable, d.leg.KeepsTicket, d.leg.Media = true, true, protocol.MediaConnected
 		d.answer()
 	}
 	c.wait(10 * time.Second)
@@ -67,7 +68,7 @@ func (d *device) state(user invitation.User) invitation.MemberState {
 }
 
 func (d *device) hearsOnly(users ...invitation.User) {
-	d.leg.Group = &invitation.LegGroup{ID: callID, Users: d.leg.Group.Users, Hears: users}
+	d.leg.Group = &protocol.LegGroup{ID: callID, Users: d.leg.Group.Users, Hears: users}
 	d.report()
 }
 
@@ -86,7 +87,7 @@ func (d *device) room() (room string) {
 func (d *device) forge(c ticket.Charter, talk time.Duration, stay uint64, others ...invitation.User) {
 	g := &ticket.Group{Charter: c, Members: []ticket.Member{{User: d.User, Stay: stay, Status: ticket.Seated}}}
 	d.leg.Ticket = ticket.Keys{[]byte("made up")}.Seal(ticket.Holder{}, &ticket.Ticket{Group: g})
-	d.leg.Group = &invitation.LegGroup{ID: c.ID, Users: others}
+	d.leg.Group = &protocol.LegGroup{ID: c.ID, Users: others}
 	d.leg.Joinable, d.leg.Talk, d.leg.End = true, talk, nil
 	d.answer()
 }
@@ -256,7 +257,7 @@ func TestAStayThatAnOlderNodeHasReportedKeepsItsTime(t *testing.T) {
 				return false
 			}
 			for _, d := range []*device{c.alice, c.bob, c.carol} {
-				d.leg.Media, d.leg.MediaUntil, d.leg.Talk = invitation.MediaStopped, 0, 10*time.Second
+				d.leg.Media, d.leg.MediaUntil, d.leg.Talk = protocol.MediaStopped, 0, 10*time.Second
 				d.hearsOnly()
 			}
 			c.carol.leg.Ticket = c.carol.view().Ticket

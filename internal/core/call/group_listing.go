@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -73,7 +74,7 @@ func (h *Home) receiveListing(s *Step, m *Listing) {
 	r := m.Group.Roster(l.user())
 	if !slices.Equal(r.Members, cmp.Or(l.group.shown, terms.Adds.Roster).Members) {
 		l.group.shown = r
-		s.show(h.session.Conn, &invitation.LegView{ID: l.id, LegID: l.own.LegID, Roster: r})
+		s.show(h.session.Conn, &protocol.LegView{ID: l.id, LegID: l.own.LegID, Roster: r})
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -17,7 +18,7 @@ func TestAQuestionForASeatPermitsNoCall(t *testing.T) {
 	alice.report()
 	plain := bob.leg
 	bob.leg.Joinable, bob.leg.Replaces = true, 7
-	bob.leg.Group = &invitation.LegGroup{ID: callID, Users: []invitation.User{"alice"}}
+	bob.leg.Group = &protocol.LegGroup{ID: callID, Users: []invitation.User{"alice"}}
 	bob.report()
 	bob.leg.Replaces = 0 // so that the next Sync looks like that of a call of two
 	bob.report()
@@ -54,7 +55,7 @@ func TestExpiredTicketAddsMembersOnlyToItsOwnCall(t *testing.T) {
 // resumeGroup reports a group call that began with a call from caller to bob, and shows a ticket of the given age.
 func (d *device) resumeGroup(caller invitation.User, age time.Duration, others ...*device) {
 	group := &ticket.Group{Charter: ticket.Charter{ID: callID, Caller: caller, Callee: "bob"}}
-	d.leg.Group = &invitation.LegGroup{ID: callID}
+	d.leg.Group = &protocol.LegGroup{ID: callID}
 	for _, m := range append([]*device{d}, others...) {
 		seat := ticket.Member{User: m.User, Device: m.Name, Stay: m.stay, LegID: m.leg.LegID, Status: ticket.Seated}
 		group.Members = append(group.Members, seat)
@@ -69,7 +70,7 @@ func (d *device) resumeGroup(caller invitation.User, age time.Duration, others .
 
 // lists reports whether any roster that the device has received names the user.
 func (d *device) lists(user invitation.User) bool {
-	return slices.ContainsFunc(d.got, func(t *invitation.Talk) bool {
+	return slices.ContainsFunc(d.got, func(t *protocol.Talk) bool {
 		return t.View != nil && t.View.Roster != nil &&
 			slices.ContainsFunc(t.View.Roster.Members, func(m invitation.Member) bool { return m.User == user })
 	})
@@ -80,7 +81,7 @@ func TestAnAddWaitsForTheReportOfTheAnswer(t *testing.T) {
 	c := newCluster(t)
 	c.groups = true
 	alice, _ := c.ringing()
-	send := &invitation.Call{Request: invitation.Send, Callee: "carol", Adds: &invitation.Addition{To: callID}}
+	send := &protocol.Call{Request: protocol.Send, Callee: "carol", Adds: &protocol.Addition{To: callID}}
 	var why invitation.Cause
 	alice.node.AtCalls(alice.Device, func(h *call.Home, s *call.Step) { _, why = h.PrepareAdd(s, send) })
 	if why != invitation.NodeRecovering {

@@ -7,6 +7,8 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -53,7 +55,7 @@ func New(s *Step) *Home {
 
 // FromDevice handles a message from the device on a connection. The gateway has checked its text, and the permission
 // for a peer message.
-func (h *Home) FromDevice(s *Step, conn uint64, t *invitation.Talk) {
+func (h *Home) FromDevice(s *Step, conn uint64, t *protocol.Talk) {
 	h.follow(s)
 	switch {
 	case conn != h.session.Conn:
@@ -144,13 +146,13 @@ func (h *Home) follow(s *Step) {
 		if changed || s.reached(l.due) {
 			h.update(s, l)
 		} else {
-			h.due = invitation.Earliest(h.due, l.due)
+			h.due = mono.Earliest(h.due, l.due)
 		}
 	}
 }
 
 // report handles the device's report of a leg.
-func (h *Home) report(s *Step, r *invitation.Leg) {
+func (h *Home) report(s *Step, r *protocol.Leg) {
 	l := h.find(r.ID)
 	isNew := l == nil
 	if l == nil || l.own.LegID != r.LegID {
@@ -168,7 +170,7 @@ func (h *Home) report(s *Step, r *invitation.Leg) {
 
 // admit handles the first report of a leg. known is the home's earlier leg in that call, or nil. admit returns nil if
 // the new leg gets no record.
-func (h *Home) admit(s *Step, known *leg, r *invitation.Leg) *leg {
+func (h *Home) admit(s *Step, known *leg, r *protocol.Leg) *leg {
 	var why invitation.Cause
 	if known == nil && r.Replaces != 0 && r.Group != nil {
 		known = h.inCall(r.Group.ID)
@@ -199,7 +201,7 @@ func (h *Home) admit(s *Step, known *leg, r *invitation.Leg) *leg {
 
 // yieldsTo reports whether a new leg in the same call simply replaces this one, because the device has only rung or has
 // given up the seat.
-func (l *leg) yieldsTo(r *invitation.Leg) bool {
+func (l *leg) yieldsTo(r *protocol.Leg) bool {
 	if l.own.answered() {
 		return l.stage == moved
 	}
@@ -207,7 +209,7 @@ func (l *leg) yieldsTo(r *invitation.Leg) bool {
 }
 
 // open adds a leg. It returns nil if it has ended the leg instead.
-func (h *Home) open(s *Step, r *invitation.Leg) *leg {
+func (h *Home) open(s *Step, r *protocol.Leg) *leg {
 	l, why := reportedLeg(s, h, r), invitation.CallLimitExceeded
 	if l.group == nil && !l.check().possible() {
 		why = invitation.CallNotAccepted
@@ -218,8 +220,8 @@ func (h *Home) open(s *Step, r *invitation.Leg) *leg {
 		h.refuseJoin(s, r.ID, r.LegID, invitation.NoSuchCall)
 		return nil
 	}
-	s.show(h.session.Conn, &invitation.LegView{
-		ID: r.ID, LegID: r.LegID, End: &invitation.CallEnd{Reason: why, By: r.Side}, Settled: true,
+	s.show(h.session.Conn, &protocol.LegView{
+		ID: r.ID, LegID: r.LegID, End: &protocol.CallEnd{Reason: why, By: r.Side}, Settled: true,
 	})
 	return nil
 }
@@ -295,8 +297,8 @@ func (h *Home) update(s *Step, l *leg) {
 	l.checkHolder(s)
 	h.count(s, l, l.counts(s))
 	urgent, upkeep := l.deadlines(s)
-	l.due, l.urgentDue = invitation.Earliest(urgent, upkeep), urgent
-	h.due = invitation.Earliest(h.due, l.due)
+	l.due, l.urgentDue = mono.Earliest(urgent, upkeep), urgent
+	h.due = mono.Earliest(h.due, l.due)
 }
 
 func (h *Home) remove(s *Step, l *leg) {
@@ -343,15 +345,15 @@ func (h *Home) finish(s *Step) {
 
 // Deadline returns when to call Update; 0: never.
 func (h *Home) Deadline() Time {
-	return invitation.Earliest(invitation.Earliest(h.due, h.renewBusyAt()), h.ownDeadline())
+	return mono.Earliest(mono.Earliest(h.due, h.renewBusyAt()), h.ownDeadline())
 }
 
 // ownDeadline returns the earliest deadline that belongs to no leg and is no upkeep.
 func (h *Home) ownDeadline() Time {
-	at := invitation.Earliest(h.inbox.until, h.releaseEndAt())
-	at = invitation.Earliest(at, h.probe.nextAt)
+	at := mono.Earliest(h.inbox.until, h.releaseEndAt())
+	at = mono.Earliest(at, h.probe.nextAt)
 	if h.groups != nil {
-		at = invitation.Earliest(at, h.groups.due)
+		at = mono.Earliest(at, h.groups.due)
 	}
 	return at
 }

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 )
 
 // This file says when a leg sends a Sync, and to whom.
@@ -156,7 +156,7 @@ func (l *leg) sendSync(s *Step, p *peer, wantReply bool) {
 	p.ackAt = 0
 	l.rest.newFigures = false
 	if wantReply {
-		p.askedAt, p.sentAt = invitation.Earliest(p.askedAt, s.Now), s.Now
+		p.askedAt, p.sentAt = mono.Earliest(p.askedAt, s.Now), s.Now
 		p.tries++
 		l.rest.noteQuestion()
 		p.ackComing = direct && p.heard()

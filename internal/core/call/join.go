@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -59,7 +60,7 @@ func (l *leg) takeSeat(now Time, legID uint32) {
 }
 
 // joinHere handles a request to join a call for which the home has a leg. It returns the new leg, or why there is none.
-func (h *Home) joinHere(s *Step, known *leg, r *invitation.Leg) (*leg, invitation.Cause) {
+func (h *Home) joinHere(s *Step, known *leg, r *protocol.Leg) (*leg, invitation.Cause) {
 	if why := known.barsJoin(s); why != "" {
 		return nil, why
 	}
@@ -90,7 +91,7 @@ func (h *Home) joinHere(s *Step, known *leg, r *invitation.Leg) (*leg, invitatio
 
 // acceptsAdd reports whether the device is about to enter a group by a confirmed accept. It must not join that group
 // meanwhile: the accepted leg would take the seat from the joined one, and the device would give up both.
-func (h *Home) acceptsAdd(now Time, g *invitation.LegGroup) bool {
+func (h *Home) acceptsAdd(now Time, g *protocol.LegGroup) bool {
 	stillReports := now < h.session.ConnectedAt.Add(settleTime) // on a new connection the join can overtake the leg
 	return g != nil && slices.ContainsFunc(h.legs, func(l *leg) bool {
 		isGuest := l.group != nil && l.group.cameAsGuest && l.group.ID == g.ID
@@ -122,7 +123,7 @@ func (l *leg) leavesJoinToOthers() bool {
 }
 
 // namedBy reports whether a new leg is for the same side of the same call. In a group the id of the call says so.
-func (l *leg) namedBy(r *invitation.Leg) bool {
+func (l *leg) namedBy(r *protocol.Leg) bool {
 	if l.group != nil {
 		return true
 	}
@@ -351,7 +352,7 @@ func (l *leg) refuse(s *Step, why invitation.Cause) {
 }
 
 func (h *Home) refuseJoin(s *Step, id invitation.ID, legID uint32, why invitation.Cause) {
-	s.show(h.session.Conn, &invitation.LegView{ID: id, LegID: legID, JoinError: why, Settled: true})
+	s.show(h.session.Conn, &protocol.LegView{ID: id, LegID: legID, JoinError: why, Settled: true})
 }
 
 // outranked ends the leg, but not its seat.
@@ -363,7 +364,7 @@ func (l *leg) outranked(now Time) {
 // advanceMoved tells the device that its call continues elsewhere.
 func (l *leg) advanceMoved(s *Step) {
 	if l.link.awayAt == 0 {
-		s.show(l.home.session.Conn, &invitation.LegView{ID: l.id, LegID: l.own.LegID, Settled: true, End: &invitation.CallEnd{
+		s.show(l.home.session.Conn, &protocol.LegView{ID: l.id, LegID: l.own.LegID, Settled: true, End: &protocol.CallEnd{
 			Reason: invitation.CallHungUp, By: l.side, Talk: l.talkIfPresent(s.Now, l.finale.at), Moved: true,
 		}})
 	}

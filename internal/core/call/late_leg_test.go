@@ -8,6 +8,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -25,7 +26,7 @@ func settleAdd(t *testing.T) (alice, carol *device) {
 
 	carol = c.online("carol", "phone", 2)
 	carol.leg.ID, carol.leg.Joinable = invitation.NewID("alice", "phone", "add"), true
-	carol.leg.Group = &invitation.LegGroup{ID: callID, Users: []invitation.User{"alice", "bob"}}
+	carol.leg.Group = &protocol.LegGroup{ID: callID, Users: []invitation.User{"alice", "bob"}}
 	settleAtHome(carol, alice, bob)
 	return alice, carol
 }
@@ -43,12 +44,12 @@ func tellHome(carol, alice, bob *device, settled ...bool) {
 	id, n, c := carol.leg.ID, carol.node, carol.cluster
 	f := facts.Facts{Confirmed: "phone", Decision: facts.Decision{Answerer: "phone"}}
 	f.Caller = facts.Place{Number: facts.LoginNumber(1), Node: alice.node.View.Self}
-	f.Invite = &invitation.Terms{
+	f.Invite = &protocol.Terms{
 		ID: id, Caller: "alice", Device: "phone", Callee: "carol", Timers: session.Config{}.WithDefaults().Timers,
 		Adds: known.Addition("carol"),
 	}
 	done := &invitation.Word{ID: id, Side: invitation.Callee, Kind: invitation.WordDone, Remote: invitation.RemoteAccepted}
-	n.do(func() { n.FromDevice(carol.Device, carol.conn, &invitation.Up{Word: done}) })
+	n.do(func() { n.FromDevice(carol.Device, carol.conn, &protocol.Up{Word: done}) })
 	for _, settled := range settled {
 		n.do(func() {
 			n.Receive(&facts.Message{
@@ -125,7 +126,7 @@ func TestAGuestGetsItsFirstTicketBeforeTheRepeatedOutcome(t *testing.T) {
 	carol.words = []invitation.Word{{ID: carol.leg.ID, Side: invitation.Callee, Kind: invitation.WordAccepting}}
 	carol.connect(2)
 	frames := carol.frames
-	outcomeAt := slices.IndexFunc(frames, func(f *invitation.Down) bool { return f.Notice != nil })
+	outcomeAt := slices.IndexFunc(frames, func(f *protocol.Down) bool { return f.Notice != nil })
 	if len(frames) < 3 || frames[0].Welcome == nil || frames[1].Talk == nil || outcomeAt != 2 {
 		t.Fatalf("the outcome is frame %d of %d, want a Welcome, a view and the outcome", outcomeAt+1, len(frames))
 	}
@@ -186,9 +187,9 @@ func wantCarolConnected(t *testing.T, alice *device, when string) {
 	}
 }
 
-func joinWithAnotherLeg(d *device) invitation.LegView {
+func joinWithAnotherLeg(d *device) protocol.LegView {
 	d.got = nil
-	d.say(invitation.Talk{Leg: &invitation.Leg{
+	d.say(protocol.Talk{Leg: &protocol.Leg{
 		ID: callID, LegID: d.leg.LegID + 1, Side: invitation.Caller, Peer: "alice",
 		Joinable: true, Replaces: 1, Group: d.leg.Group,
 	}})

@@ -6,6 +6,8 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/call/record"
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -46,7 +48,7 @@ type leg struct {
 
 // finale is how a call has ended.
 type finale struct {
-	end *invitation.CallEnd // nil: the call goes on. Messages refer to it, so a change needs a copy
+	end *protocol.CallEnd // nil: the call goes on. Messages refer to it, so a change needs a copy
 	at  Time
 	// desertedAt is the last trace of another user if the leg has ended because the last one is lost, and otherwise 0.
 	desertedAt Time
@@ -130,7 +132,7 @@ func (l *leg) setLimit(m Limit) {
 }
 
 // endCall ends the call for this leg, unless it has ended. [leg.agreeOnTalk] keeps the talk time up to date.
-func (l *leg) endCall(s *Step, end invitation.CallEnd, from origin) {
+func (l *leg) endCall(s *Step, end protocol.CallEnd, from origin) {
 	if !l.stage.allows(onCallEnded) {
 		return
 	}
@@ -230,7 +232,7 @@ func (l *leg) deadlines(s *Step) (urgent, upkeep Time) {
 	consider := func(times ...Time) {
 		for _, at := range times {
 			if at > s.Now {
-				urgent = invitation.Earliest(urgent, at)
+				urgent = mono.Earliest(urgent, at)
 			}
 		}
 	}
@@ -250,10 +252,10 @@ func (l *leg) deadlines(s *Step) (urgent, upkeep Time) {
 		case !l.asksRoutinely(s.Now, p):
 			consider(at)
 		case at > s.Now, s.DefersUpkeep:
-			upkeep = invitation.Earliest(upkeep, at)
+			upkeep = mono.Earliest(upkeep, at)
 		}
 	}
-	upkeep = invitation.Earliest(upkeep, l.renewTicketAt(s))
+	upkeep = mono.Earliest(upkeep, l.renewTicketAt(s))
 	if l.group != nil {
 		l.groupDeadlines(s, consider)
 	}

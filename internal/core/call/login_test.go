@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -37,7 +38,7 @@ func TestGoodbyeOfAnOvertakenLoginLeavesTheNextLoginAlone(t *testing.T) {
 	n.do(func() {
 		login := &invitation.Login{User: bob.User, Device: bob.Name, Resume: true, Stamp: earlier.stamp, Leaving: true}
 		n.Connect(bob.Device, n.WallClock(), conn, 0, login)
-		n.FromDevice(bob.Device, conn, &invitation.Up{Logout: true})
+		n.FromDevice(bob.Device, conn, &protocol.Up{Logout: true})
 	})
 	c.wait(2 * grace)
 	alice.wantNoEnd()

@@ -1,6 +1,9 @@
 package call
 
-import "github.com/ringfleet/ringfleet/invitation"
+import (
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/invitation"
+)
 
 // A device whose login has ended stays connected until its invitations have their outcomes. So an invitation can still
 // end as accepted when the logout has ended its leg. The back end then gets the event `accepted`, and needs the end of
@@ -8,7 +11,7 @@ import "github.com/ringfleet/ringfleet/invitation"
 // answer from the report about the invitation.
 
 // reportAfterLogout handles a leg that a device brings to this home after its login has ended.
-func (h *Home) reportAfterLogout(s *Step, r *invitation.Leg) {
+func (h *Home) reportAfterLogout(s *Step, r *protocol.Leg) {
 	rings := !r.Answered && r.End == nil && r.Replaces == 0
 	if !rings || r.Group != nil || h.find(r.ID) != nil {
 		return

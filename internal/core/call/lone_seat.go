@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -213,13 +214,13 @@ func (l *leg) noteUnheldRings(t *ticket.Ticket) {
 }
 
 // bringsOwnRing reports whether a send resumes a first ring of an open call that is listed in the host's ticket.
-func (l *leg) bringsOwnRing(send *invitation.Call) bool {
+func (l *leg) bringsOwnRing(send *protocol.Call) bool {
 	return send.Resumed != nil && slices.Contains(l.group.unheldRings, send.Callee)
 }
 
 // barsAdd returns why a leg without other members may not ring the callee of a send, or "". A ticket shows only that
 // the call once existed.
-func (l *leg) barsAdd(now Time, send *invitation.Call) invitation.Cause {
+func (l *leg) barsAdd(now Time, send *protocol.Call) invitation.Cause {
 	g := l.group
 	returns := func(o guest) bool { return o.charter.ID == g.ID && o.transfer && o.inviter == send.Callee }
 	switch {

@@ -8,6 +8,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -40,7 +41,7 @@ func newWaiting(t *testing.T) *waiting {
 			ID: transferID, Guest: "carol", Inviter: "alice", Transfer: true, For: time.Minute, Record: "record",
 		}},
 	})
-	bob.leg.Group = &invitation.LegGroup{ID: callID}
+	bob.leg.Group = &protocol.LegGroup{ID: callID}
 	bob.leg.Joinable, bob.leg.KeepsTicket = true, true
 	bob.answer()
 	return c
@@ -56,9 +57,9 @@ func (c *waiting) tellOfRing(d time.Duration) {
 	})
 }
 
-func (c *waiting) wantAdd(send invitation.Call, want invitation.Cause) {
+func (c *waiting) wantAdd(send protocol.Call, want invitation.Cause) {
 	c.t.Helper()
-	send.Request, send.Adds = invitation.Send, &invitation.Addition{To: callID, For: send.Adds.Adder()}
+	send.Request, send.Adds = protocol.Send, &protocol.Addition{To: callID, For: send.Adds.Adder()}
 	var why invitation.Cause
 	c.bob.node.AtCalls(c.bob.Device, func(h *call.Home, s *call.Step) { _, why = h.PrepareAdd(s, &send) })
 	if why != want {
@@ -68,16 +69,16 @@ func (c *waiting) wantAdd(send invitation.Call, want invitation.Cause) {
 
 func TestTheTicketOfAWaitRevivesNoCall(t *testing.T) {
 	c := newWaiting(t)
-	byAgent := &invitation.Addition{For: invitation.Adder{Device: invitation.Agent}}
-	c.wantAdd(invitation.Call{Callee: "dave"}, invitation.NodeRecovering)
-	c.wantAdd(invitation.Call{Callee: "alice"}, invitation.NodeRecovering)
-	c.wantAdd(invitation.Call{Callee: "alice", Adds: byAgent}, "") // the return of the transfer
+	byAgent := &protocol.Addition{For: protocol.Adder{Device: invitation.Agent}}
+	c.wantAdd(protocol.Call{Callee: "dave"}, invitation.NodeRecovering)
+	c.wantAdd(protocol.Call{Callee: "alice"}, invitation.NodeRecovering)
+	c.wantAdd(protocol.Call{Callee: "alice", Adds: byAgent}, "") // the return of the transfer
 
 	c.tellOfRing(0)
-	resumed := &invitation.Resumed{Local: invitation.LocalReceivedByRemote}
-	c.wantAdd(invitation.Call{Callee: "dave"}, invitation.NoSuchCall)
-	c.wantAdd(invitation.Call{Callee: "dave", Adds: byAgent}, invitation.NoSuchCall)
-	c.wantAdd(invitation.Call{Callee: "carol", Resumed: resumed}, invitation.NoSuchCall)
+	resumed := &protocol.Resumed{Local: invitation.LocalReceivedByRemote}
+	c.wantAdd(protocol.Call{Callee: "dave"}, invitation.NoSuchCall)
+	c.wantAdd(protocol.Call{Callee: "dave", Adds: byAgent}, invitation.NoSuchCall)
+	c.wantAdd(protocol.Call{Callee: "carol", Resumed: resumed}, invitation.NoSuchCall)
 }
 
 func TestTheTicketOfAWaitRevivesNoCallOnAnotherDevice(t *testing.T) {
@@ -86,21 +87,21 @@ func TestTheTicketOfAWaitRevivesNoCallOnAnotherDevice(t *testing.T) {
 	if c.bob.view().Joined == nil {
 		t.Fatalf("the tablet has %+v", c.bob.view())
 	}
-	c.wantAdd(invitation.Call{Callee: "dave"}, invitation.NodeRecovering)
+	c.wantAdd(protocol.Call{Callee: "dave"}, invitation.NodeRecovering)
 	c.tellOfRing(0)
-	c.wantAdd(invitation.Call{Callee: "dave"}, invitation.NoSuchCall)
+	c.wantAdd(protocol.Call{Callee: "dave"}, invitation.NoSuchCall)
 }
 
 func TestTheOneWhoWaitsAddsWhileTheRingGoesOn(t *testing.T) {
 	c := newWaiting(t)
 	c.tellOfRing(15 * time.Second)
-	c.wantAdd(invitation.Call{Callee: "dave"}, "")
+	c.wantAdd(protocol.Call{Callee: "dave"}, "")
 }
 
 // joinFrom asks for bob's seat as a page does after a reload: with another device name, and without a list of calls.
 func (c *waiting) joinFrom(name invitation.Device, node int) *device {
 	d := c.online("bob", name, node)
-	d.leg.Group = &invitation.LegGroup{ID: callID}
+	d.leg.Group = &protocol.LegGroup{ID: callID}
 	d.join(c.bob.leg.LegID)
 	return d
 }
@@ -112,7 +113,7 @@ func TestAReloadedPageGoesOnWaiting(t *testing.T) {
 			c.bob.disconnect()
 			page := c.online("bob", "next page", 2)
 			if knowsGroup {
-				page.leg.Group = &invitation.LegGroup{ID: callID}
+				page.leg.Group = &protocol.LegGroup{ID: callID}
 			}
 			page.join(c.bob.leg.LegID)
 			c.wait(time.Second)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -11,21 +12,21 @@ import (
 
 // reportMedia applies the state of the device's media. A seat whose media was connected once is never again "never
 // connected", even under a new leg.
-func (l *leg) reportMedia(now Time, r *invitation.Leg) {
+func (l *leg) reportMedia(now Time, r *protocol.Leg) {
 	o, before := &l.own, l.own.Occupant
 	if !l.link.inherits {
 		o.Hold, o.Inputs = r.Hold, r.Inputs
 	}
 	switch r.Media {
-	case invitation.MediaConnected:
+	case protocol.MediaConnected:
 		o.Media = r.Media
-	case invitation.MediaStopped:
+	case protocol.MediaStopped:
 		o.Media, o.Heard = r.Media, min(r.MediaUntil, o.clock(now))
 	default:
 		o.stopMedia(o.clock(l.link.signAt))
 		o.Media = max(o.Media, r.Media)
 	}
-	o.ReportsStop = o.Media != invitation.MediaConnected && r.Media != invitation.MediaUnreported
+	o.ReportsStop = o.Media != protocol.MediaConnected && r.Media != protocol.MediaUnreported
 	same := o.Occupant == before
 	if o.answered() {
 		o.Quality = o.Quality.Merge(r.Quality)
@@ -62,7 +63,7 @@ func (l *leg) qualityOf(user invitation.User) *invitation.Quality {
 }
 
 // reportHearing applies the list of members from whom the device has media.
-func (l *leg) reportHearing(now Time, r *invitation.Leg) {
+func (l *leg) reportHearing(now Time, r *protocol.Leg) {
 	if r.Group == nil {
 		return
 	}
@@ -86,7 +87,7 @@ func (l *leg) reportHearing(now Time, r *invitation.Leg) {
 // side.
 func (l *leg) hears(p *peer) bool {
 	switch {
-	case l.own.Media != invitation.MediaConnected:
+	case l.own.Media != protocol.MediaConnected:
 		return false
 	case l.group != nil && l.group.namesHeard:
 		return slices.Contains(l.group.hears, p.user)
@@ -96,7 +97,7 @@ func (l *leg) hears(p *peer) bool {
 
 // mutedAt returns when the device stopped having media from another seat; 0: it has not, or that is not known.
 func (l *leg) mutedAt(p *peer) Time {
-	if known := p.known(); known.mutedAt != 0 || known.unheard || l.own.Media != invitation.MediaStopped {
+	if known := p.known(); known.mutedAt != 0 || known.unheard || l.own.Media != protocol.MediaStopped {
 		return known.mutedAt
 	}
 	return l.own.answeredAt.Add(l.own.Heard)
@@ -112,18 +113,18 @@ func (l *leg) lastHeardAt(p *peer) Time {
 
 // lastHeard returns the seat's clock when its device last had media; 0: never.
 func (o *Occupant) lastHeard() time.Duration {
-	if o.Media == invitation.MediaConnected {
+	if o.Media == protocol.MediaConnected {
 		return o.Held
 	}
 	return min(o.Heard, o.Held)
 }
 
 // hadMedia reports whether the seat's media is connected, or was.
-func (o *Occupant) hadMedia() bool { return o.Media >= invitation.MediaConnected }
+func (o *Occupant) hadMedia() bool { return o.Media >= protocol.MediaConnected }
 
 // stopMedia notes that the seat's media has not been connected since a time on its clock.
 func (o *Occupant) stopMedia(at time.Duration) {
-	if o.Media == invitation.MediaConnected {
-		o.Media, o.Heard = invitation.MediaStopped, at
+	if o.Media == protocol.MediaConnected {
+		o.Media, o.Heard = protocol.MediaStopped, at
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/call/record"
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 )
 
 // This file writes into the log when the device's media has connected and stopped, and reads the times with media that
@@ -18,7 +18,7 @@ type mediaChange struct {
 
 // noteReportedMedia is called after each report of an answered leg. before is the seat's state before that report. The
 // first report on a connection always counts, because the device may have told another home something else meanwhile.
-func (l *leg) noteReportedMedia(now Time, before invitation.Media) {
+func (l *leg) noteReportedMedia(now Time, before protocol.Media) {
 	if l.own.Media != before || !l.sighting.reportedMedia {
 		l.noteMediaChange(now)
 	}
@@ -28,7 +28,7 @@ func (l *leg) noteReportedMedia(now Time, before invitation.Media) {
 // dropMedia notes that the app which had the seat is gone, and its media with it.
 func (l *leg) dropMedia(now Time) {
 	l.own.ReportsStop = false
-	if l.own.Media == invitation.MediaConnected {
+	if l.own.Media == protocol.MediaConnected {
 		l.own.stopMedia(l.own.clock(l.link.signAt))
 		l.noteMediaChange(now)
 	}
@@ -38,9 +38,9 @@ func (l *leg) dropMedia(now Time) {
 // has connected again. So that time counts from the report.
 func (l *leg) noteMediaChange(now Time) {
 	switch o := &l.own; o.Media {
-	case invitation.MediaConnected:
+	case protocol.MediaConnected:
 		l.sighting.mediaChange = mediaChange{since: now, connected: true}
-	case invitation.MediaStopped:
+	case protocol.MediaStopped:
 		l.sighting.mediaChange = mediaChange{since: o.answeredAt.Add(o.Heard)}
 	default:
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/call/record"
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -27,7 +28,7 @@ type MemberEvent struct {
 	Invitation invitation.ID
 
 	// End is nil if the member has joined. Its Talk is the length of the stay. By is 0 for the back end.
-	End       *invitation.CallEnd
+	End       *protocol.CallEnd
 	Last      bool // the member's call has ended because all others had left
 	Removed   bool
 	Estimated bool // no home has seen both the member's answer and its end
@@ -215,7 +216,7 @@ func (l *leg) emitOtherLeft(s *Step, p *peer) {
 		e.End, e.Last = new(*l.finale.end), true
 	}
 	if p.inCall() && l.finale.mayGoOn && l.lostSinceEnd(s.Now, p) {
-		e.End = &invitation.CallEnd{Reason: invitation.CallLost, By: opposite(l.side)}
+		e.End = &protocol.CallEnd{Reason: invitation.CallLost, By: opposite(l.side)}
 	}
 	e.End.Talk = l.presence(s.Now, p.stayKey()).Until
 	e.Together, e.Quality = l.nextEvent(s.Now, p.stayKey(), &p.event)

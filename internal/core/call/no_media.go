@@ -3,6 +3,8 @@ package call
 import (
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -12,12 +14,12 @@ import (
 // new home waits for the whole timeout again.
 
 // mediaIsGone is the end of a call that has reached that limit.
-var mediaIsGone = invitation.CallEnd{Reason: invitation.CallHungUp, NoMedia: true}
+var mediaIsGone = protocol.CallEnd{Reason: invitation.CallHungUp, NoMedia: true}
 
 // noteNoMedia begins or ends the wait.
 func (l *leg) noteNoMedia(s *Step) {
 	if s.Config.NoMediaTimeout != 0 && l.nobodyCanTalk(s) {
-		l.noMediaSince = invitation.Earliest(l.noMediaSince, s.Now)
+		l.noMediaSince = mono.Earliest(l.noMediaSince, s.Now)
 	} else {
 		l.noMediaSince = 0
 	}

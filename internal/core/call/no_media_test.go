@@ -5,12 +5,13 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/call"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 const noMediaTimeout = 10 * time.Minute
 
-func (d *device) reportMedia(m invitation.Media, until time.Duration) {
+func (d *device) reportMedia(m protocol.Media, until time.Duration) {
 	d.leg.Media, d.leg.MediaUntil = m, until
 	d.report()
 }
@@ -19,8 +20,8 @@ func (d *device) reportMedia(m invitation.Media, until time.Duration) {
 func (c *cluster) withMedia() (alice, bob *device) {
 	c.config.NoMediaTimeout = noMediaTimeout
 	alice, bob = c.resting()
-	alice.reportMedia(invitation.MediaConnected, 0)
-	bob.reportMedia(invitation.MediaConnected, 0)
+	alice.reportMedia(protocol.MediaConnected, 0)
+	bob.reportMedia(protocol.MediaConnected, 0)
 	c.wait(time.Minute)
 	return alice, bob
 }
@@ -28,14 +29,14 @@ func (c *cluster) withMedia() (alice, bob *device) {
 func TestAnInventedStopDoesNotShortenTheWait(t *testing.T) {
 	c := newCluster(t)
 	alice, bob := c.withMedia()
-	alice.reportMedia(invitation.MediaStopped, time.Millisecond)
-	bob.reportMedia(invitation.MediaStopped, 3*time.Minute)
+	alice.reportMedia(protocol.MediaStopped, time.Millisecond)
+	bob.reportMedia(protocol.MediaStopped, 3*time.Minute)
 	c.wait(noMediaTimeout - moment)
 	alice.wantNoEnd()
 	c.wait(moment)
 	alice.acknowledge()
 	bob.acknowledge()
-	c.wantEvent(invitation.CallEnd{Reason: hungUp, Talk: 13 * time.Minute, NoMedia: true})
+	c.wantEvent(protocol.CallEnd{Reason: hungUp, Talk: 13 * time.Minute, NoMedia: true})
 	if e := c.events[0]; *e.CallerMediaTime != time.Millisecond || *e.CalleeMediaTime != time.Minute || e.Estimated {
 		t.Errorf("the times with media are %v and %v in %+v", e.CallerMediaTime, e.CalleeMediaTime, e)
 	}
@@ -44,9 +45,9 @@ func TestAnInventedStopDoesNotShortenTheWait(t *testing.T) {
 
 func TestOneMemberKeepsACallWithoutMediaAlive(t *testing.T) {
 	for name, change := range map[string]func(*cluster, *device){
-		"has media":       func(_ *cluster, bob *device) { bob.leg.Media = invitation.MediaConnected },
+		"has media":       func(_ *cluster, bob *device) { bob.leg.Media = protocol.MediaConnected },
 		"holds":           func(_ *cluster, bob *device) { bob.leg.Hold = true },
-		"reports nothing": func(_ *cluster, bob *device) { bob.leg.Media = invitation.MediaUnreported },
+		"reports nothing": func(_ *cluster, bob *device) { bob.leg.Media = protocol.MediaUnreported },
 		"is on an older node": func(c *cluster, _ *device) {
 			c.lose = func(e *call.Envelope) bool {
 				if e.Sync != nil { // the previous release neither writes nor reads this field
@@ -59,10 +60,10 @@ func TestOneMemberKeepsACallWithoutMediaAlive(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t)
 			alice, bob := c.withMedia()
-			bob.leg.Media, bob.leg.MediaUntil = invitation.MediaStopped, 3*time.Minute
+			bob.leg.Media, bob.leg.MediaUntil = protocol.MediaStopped, 3*time.Minute
 			change(c, bob)
 			bob.report()
-			alice.reportMedia(invitation.MediaStopped, 3*time.Minute)
+			alice.reportMedia(protocol.MediaStopped, 3*time.Minute)
 			c.wait(3 * noMediaTimeout)
 			alice.wantNoEnd()
 			bob.wantNoEnd()
@@ -73,7 +74,7 @@ func TestOneMemberKeepsACallWithoutMediaAlive(t *testing.T) {
 func TestADeviceCannotClaimTheEndForLackOfMedia(t *testing.T) {
 	c := newCluster(t)
 	alice, bob := c.withMedia()
-	alice.leg.End = &invitation.CallEnd{Reason: hungUp, NoMedia: true}
+	alice.leg.End = &protocol.CallEnd{Reason: hungUp, NoMedia: true}
 	alice.report()
 	if end := bob.view().End; end == nil || end.NoMedia || end.Reason != invitation.CallLost {
 		t.Errorf("bob has the end %+v", end)
@@ -81,7 +82,7 @@ func TestADeviceCannotClaimTheEndForLackOfMedia(t *testing.T) {
 }
 
 func TestTheNoMediaTimeoutCostsAnUndisturbedCallNothing(t *testing.T) {
-	cost := func(timeout time.Duration, media invitation.Media) (envelopes, frames int, deadline call.Time) {
+	cost := func(timeout time.Duration, media protocol.Media) (envelopes, frames int, deadline call.Time) {
 		c := newCluster(t)
 		c.config.NoMediaTimeout = timeout
 		alice, bob := c.resting()
@@ -92,8 +93,8 @@ func TestTheNoMediaTimeoutCostsAnUndisturbedCallNothing(t *testing.T) {
 		c.wait(time.Hour)
 		return len(c.envelopes), len(alice.got), alice.node.Home(alice.Device).Calls.Deadline()
 	}
-	envelopes, frames, deadline := cost(time.Second, invitation.MediaConnected)
-	wantEnvelopes, wantFrames, wantDeadline := cost(0, invitation.MediaConnecting)
+	envelopes, frames, deadline := cost(time.Second, protocol.MediaConnected)
+	wantEnvelopes, wantFrames, wantDeadline := cost(0, protocol.MediaConnecting)
 	if envelopes != wantEnvelopes || frames != wantFrames || deadline != wantDeadline {
 		t.Errorf("got %d envelopes, %d frames and the deadline %v, want %d, %d and %v",
 			envelopes, frames, deadline, wantEnvelopes, wantFrames, wantDeadline)
@@ -105,8 +106,8 @@ func TestMediaReportsCannotFloodTheOtherDevice(t *testing.T) {
 	alice, bob := c.withMedia()
 	alice.got = nil
 	for range 1000 {
-		bob.reportMedia(invitation.MediaStopped, time.Hour)
-		bob.reportMedia(invitation.MediaConnected, 0)
+		bob.reportMedia(protocol.MediaStopped, time.Hour)
+		bob.reportMedia(protocol.MediaConnected, 0)
 		c.wait(time.Millisecond)
 	}
 	if c.wait(10 * time.Second); len(alice.got) > 3 {

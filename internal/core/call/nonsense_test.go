@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -74,20 +75,20 @@ func randomReports(t *testing.T, seed uint64) (why string) {
 		case 4:
 			l.Replaces, l.End = 0, nil
 		case 5:
-			l.Group = &invitation.LegGroup{ID: callID, Users: some(), Hears: some()}
+			l.Group = &protocol.LegGroup{ID: callID, Users: some(), Hears: some()}
 		case 6:
-			l.Group = []*invitation.LegGroup{nil, {Name: "key"}}[r.IntN(2)]
+			l.Group = []*protocol.LegGroup{nil, {Name: "key"}}[r.IntN(2)]
 		case 7:
 			callee := []invitation.User{"", "bob", "carol"}[r.IntN(3)]
 			d.forge(ticket.Charter{ID: callID, Caller: "alice", Callee: callee}, time.Minute, r.Uint64N(3)-1, some()...)
 		case 8:
-			l.End = &invitation.CallEnd{
+			l.End = &protocol.CallEnd{
 				Reason: invitation.CallEndReason(1 + r.IntN(3)), By: invitation.Side(r.IntN(3)), Moved: r.IntN(5) == 0,
 			}
 		case 9:
 			l.Ticket = d.view().Ticket
 		case 10:
-			l.Talk, l.Media = time.Duration(r.IntN(300))*time.Second, invitation.Media(r.IntN(4))
+			l.Talk, l.Media = time.Duration(r.IntN(300))*time.Second, protocol.Media(r.IntN(4))
 		case 11:
 			l.Joinable, l.Answered = r.IntN(4) > 0, r.IntN(4) > 0
 		case 12:

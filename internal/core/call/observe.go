@@ -5,6 +5,8 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/call/record"
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -28,14 +30,14 @@ func (l *leg) stayKey() record.Key { return record.Key{User: l.user(), Number: l
 func (p *peer) stayKey() record.Key { return record.Key{User: p.user, Number: p.Stay} }
 
 // beginSighting is called for the device's first report on a connection.
-func (l *leg) beginSighting(r *invitation.Leg) {
+func (l *leg) beginSighting(r *protocol.Leg) {
 	l.sighting = sighting{epoch: l.home.session.Number, live: r.End == nil && !l.stage.over()}
 }
 
 // noteSignOfLife brings the device's last sign of life up to date, from its connection.
 func (l *leg) noteSignOfLife(s *Step, conn uint64) {
 	if l.stage == talking && l.link.awayAt == 0 && !l.link.sentAway {
-		l.link.signAt = invitation.Earliest(s.Now.Add(-s.silence(conn)), l.link.doubtedSince)
+		l.link.signAt = mono.Earliest(s.Now.Add(-s.silence(conn)), l.link.doubtedSince)
 	}
 }
 

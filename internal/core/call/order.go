@@ -5,7 +5,9 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/pseudonym"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -39,18 +41,18 @@ type Order struct {
 // Ordered is an [Order] for one call, on its way to the home of the other side.
 type Ordered struct {
 	ID  invitation.ID
-	End invitation.CallEnd
+	End protocol.CallEnd
 	// In a group an order ends one stay of its user. An order that names the call also keeps the user out.
 	Stay    uint64
 	Removed bool
 }
 
 // end returns the end of a call in which the order's user has the given side.
-func (o *Order) end(side invitation.Side) invitation.CallEnd {
+func (o *Order) end(side invitation.Side) protocol.CallEnd {
 	if o.Reason == invitation.CallLoggedOut {
-		return invitation.CallEnd{Reason: o.Reason, By: side}
+		return protocol.CallEnd{Reason: o.Reason, By: side}
 	}
-	return invitation.CallEnd{Reason: invitation.CallHungUp, Text: o.Text}
+	return protocol.CallEnd{Reason: invitation.CallHungUp, Text: o.Text}
 }
 
 // Enforce is the directory's part. It returns the answer to an envelope with the route Lookup if one of the orders for
@@ -120,7 +122,7 @@ func clockInRoster(in *Sync, user invitation.User) time.Duration {
 
 // startInquiries makes the home ask the directory for the orders of the seat's user, beginning at a time.
 func (p *peer) startInquiries(at Time) {
-	p.inquiries, p.inquireAt = orderInquiries, invitation.Earliest(p.inquireAt, at)
+	p.inquiries, p.inquireAt = orderInquiries, mono.Earliest(p.inquireAt, at)
 }
 
 // inquire sends the leg through the directory if a question for orders is due.
@@ -163,7 +165,7 @@ func (h *Home) receiveOrder(s *Step, e *Envelope) {
 // user, or one who rings or has left. A call of two ends. Remove reports whether the call knows the user.
 func (h *Home) Remove(s *Step, id invitation.ID, user invitation.User, text string) (known bool) {
 	h.atCall(s, id, func(l *leg) {
-		end := invitation.CallEnd{Reason: invitation.CallHungUp, Text: text}
+		end := protocol.CallEnd{Reason: invitation.CallHungUp, Text: text}
 		switch {
 		case user == l.user():
 			if l.group != nil {
@@ -184,7 +186,7 @@ func (h *Home) Remove(s *Step, id invitation.ID, user invitation.User, text stri
 // ring. It reports whether the device was in that call.
 func (h *Home) EndForAll(s *Step, id invitation.ID, text string) bool {
 	return h.atCall(s, id, func(l *leg) {
-		end := invitation.CallEnd{Reason: invitation.CallHungUp, Text: text}
+		end := protocol.CallEnd{Reason: invitation.CallHungUp, Text: text}
 		if l.group != nil && l.admitted() {
 			l.group.removed = true
 			for _, m := range l.describeGroup(s.Now).Members[1:] {
@@ -206,7 +208,7 @@ func (l *leg) knows(now Time, user invitation.User) bool {
 }
 
 // remove keeps a user out of the call, and tells the other homes.
-func (l *leg) remove(now Time, p *peer, end *invitation.CallEnd) {
+func (l *leg) remove(now Time, p *peer, end *protocol.CallEnd) {
 	if p.status != ticket.Removed {
 		l.depart(now, p, ticket.Removed, end)
 		l.changed()

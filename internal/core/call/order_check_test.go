@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/call"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -45,11 +46,11 @@ func TestACallThatPosesAsNewDoesNotEvadeAnOrder(t *testing.T) {
 	}
 	c.wait(2 * time.Second)
 	alice.connect(2)
-	send := &invitation.Call{Request: invitation.Send, Key: "key", Callee: "bob"}
-	alice.node.do(func() { alice.node.FromDevice(alice.Device, alice.conn, &invitation.Up{Call: send}) })
+	send := &protocol.Call{Request: protocol.Send, Key: "key", Callee: "bob"}
+	alice.node.do(func() { alice.node.FromDevice(alice.Device, alice.conn, &protocol.Up{Call: send}) })
 	ringing := alice.leg
 	ringing.Answered, ringing.Talk = false, 0
-	alice.say(invitation.Talk{Leg: &ringing})
+	alice.say(protocol.Talk{Leg: &ringing})
 	alice.report()
 	c.wait(time.Second)
 	if end := bob.view().End; end == nil || end.Reason != hungUp {

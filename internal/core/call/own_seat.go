@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -34,7 +35,7 @@ func (l *leg) learnOwn(s *Step, m *ticket.Member, in *Sync) {
 		l.learnOwnEnd(s, m, in)
 	case otherLeg: // the sender does not know this leg yet
 	case m.Status == ticket.Lost && m.Comebacks >= o.Comebacks && in.End != nil && !l.group.accepted:
-		l.endCall(s, invitation.CallEnd{Reason: invitation.CallLost, By: l.side}, endedHere) // the call is over
+		l.endCall(s, protocol.CallEnd{Reason: invitation.CallLost, By: l.side}, endedHere) // the call is over
 	case m.Status == ticket.Lost && m.Comebacks >= o.Comebacks:
 		l.refute(s, m)
 	default:
@@ -59,8 +60,8 @@ func (l *leg) learnOwnEnd(s *Step, m *ticket.Member, in *Sync) {
 }
 
 // ownEndIn returns how this leg's stay has ended according to a Sync, with the sides as this leg sees them.
-func (l *leg) ownEndIn(in *Sync) invitation.CallEnd {
-	end := *cmp.Or(in.Group.YourEnd, &invitation.CallEnd{Reason: invitation.CallHungUp})
+func (l *leg) ownEndIn(in *Sync) protocol.CallEnd {
+	end := *cmp.Or(in.Group.YourEnd, &protocol.CallEnd{Reason: invitation.CallHungUp})
 	switch {
 	case end.By == 0:
 	case end.By == in.Side && in.Group.Detailed: // the sides are converted only in a roster with details
@@ -79,7 +80,7 @@ func (l *leg) refute(s *Step, m *ticket.Member) {
 	case l.link.awayAt != 0:
 		l.fire(onDropped)
 	case l.countPeers((*peer).seatKept) >= invitation.MaxMembers:
-		l.endCall(s, invitation.CallEnd{Reason: invitation.CallLost, By: l.side}, endedHere)
+		l.endCall(s, protocol.CallEnd{Reason: invitation.CallLost, By: l.side}, endedHere)
 	default:
 		since := l.link.reportedAt
 		if l.group.accepted { // it has been in another part of the call, during a partition

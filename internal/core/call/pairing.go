@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -109,7 +110,7 @@ func (l *leg) addCandidate(s *Step, user invitation.User) *peer {
 }
 
 // reportPartner applies what the device knows of the other side.
-func (l *leg) reportPartner(now Time, r *invitation.Leg) {
+func (l *leg) reportPartner(now Time, r *protocol.Leg) {
 	switch p := l.partner(); {
 	case p.standing != candidate:
 	case r.PeerDevice != "":

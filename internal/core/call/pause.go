@@ -3,6 +3,8 @@ package call
 import (
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -34,7 +36,7 @@ func (h *Home) followPause(s *Step) bool {
 
 // doubt notes that the call may have ended elsewhere since the given time.
 func (l *leg) doubt(since Time) {
-	l.link.doubtedSince = invitation.Earliest(l.link.doubtedSince, since)
+	l.link.doubtedSince = mono.Earliest(l.link.doubtedSince, since)
 	l.forgetConfirmations()
 	if l.deviceAbsent() { // a Sync that has waited during the pause cannot acknowledge a new version
 		l.changed()
@@ -67,7 +69,7 @@ func (l *leg) takesOrders(s *Step) bool {
 	if !l.stage.seated() {
 		return false
 	}
-	mayHaveMedia := l.own.Media == invitation.MediaConnected || s.Room != nil
+	mayHaveMedia := l.own.Media == protocol.MediaConnected || s.Room != nil
 	return mayHaveMedia || !l.dormant(s.Now)
 }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -27,7 +28,7 @@ func (c *cluster) pause() (wake func()) {
 }
 
 // hangUpElsewhere moves both devices to node 1, where alice hangs up after 26 s of talk.
-func (c *cluster) hangUpElsewhere(alice, bob *device) invitation.CallEnd {
+func (c *cluster) hangUpElsewhere(alice, bob *device) protocol.CallEnd {
 	for _, d := range []*device{alice, bob} {
 		d.leg.Talk = 10 * time.Second
 		d.connect(1)
@@ -38,7 +39,7 @@ func (c *cluster) hangUpElsewhere(alice, bob *device) invitation.CallEnd {
 	alice.hangUp()
 	bob.acknowledge()
 	c.wait(44 * time.Second)
-	return invitation.CallEnd{Reason: hungUp, By: caller, Talk: 26 * time.Second}
+	return protocol.CallEnd{Reason: hungUp, By: caller, Talk: 26 * time.Second}
 }
 
 func TestNodeThatWasAwayDoesNotGuess(t *testing.T) {
@@ -85,7 +86,7 @@ func TestHangUpThatWaitedInAPauseKeepsItsDuration(t *testing.T) {
 	alice.leg.Talk = 12 * time.Second
 	alice.hangUp()
 	bob.acknowledge()
-	c.wantEvent(invitation.CallEnd{Reason: hungUp, By: caller, Talk: 12 * time.Second})
+	c.wantEvent(protocol.CallEnd{Reason: hungUp, By: caller, Talk: 12 * time.Second})
 }
 
 func TestDevicesThatStayAfterAPauseCanBeLost(t *testing.T) {
@@ -125,7 +126,7 @@ func TestLogoutAfterAPauseIsNoGuess(t *testing.T) {
 	c.wait(4 * time.Second)
 	wake()
 	bob.disconnect()
-	alice.node.do(func() { alice.node.FromDevice(alice.Device, alice.conn, &invitation.Up{Logout: true}) })
+	alice.node.do(func() { alice.node.FromDevice(alice.Device, alice.conn, &protocol.Up{Logout: true}) })
 	c.wait(time.Hour)
-	c.wantEvent(invitation.CallEnd{Reason: invitation.CallLoggedOut, By: caller, Talk: 10 * time.Second})
+	c.wantEvent(protocol.CallEnd{Reason: invitation.CallLoggedOut, By: caller, Talk: 10 * time.Second})
 }

@@ -6,6 +6,8 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -20,7 +22,7 @@ type peer struct {
 	user    invitation.User
 	node    facts.Member // where its home is; zero: unknown
 	version Version
-	end     *invitation.CallEnd // nil: its leg goes on
+	end     *protocol.CallEnd // nil: its leg goes on
 
 	// The other side can be missing in three ways. Each field is the time when that began, or 0 if it does not apply.
 	awayAt     Time // its home has said that the device is not connected
@@ -100,9 +102,9 @@ func (p *peer) silentAt() Time { return after(p.askedAt, silentAfter) }
 
 // missingSince returns the time since which the device is not known to be connected, or 0 if it is connected.
 func (p *peer) missingSince(now Time) Time {
-	since := invitation.Earliest(p.awayAt, p.nodeLostAt)
+	since := mono.Earliest(p.awayAt, p.nodeLostAt)
 	if p.askedAt != 0 && now >= p.silentAt() {
-		since = invitation.Earliest(since, p.askedAt)
+		since = mono.Earliest(since, p.askedAt)
 	}
 	return since
 }
@@ -118,9 +120,9 @@ func (p *peer) aliveAt(now Time) Time {
 	since := p.missingSince(now)
 	waitedForTurn := since != 0 && p.lapsedAt != 0
 	if waitedForTurn || p.hasLapsedLong(now) {
-		since = invitation.Earliest(since, max(p.lapsedAt, p.heardAt))
+		since = mono.Earliest(since, max(p.lapsedAt, p.heardAt))
 	}
-	return invitation.Earliest(now, since)
+	return mono.Earliest(now, since)
 }
 
 // longLapse is a time without an answer that only a node which is far behind can cause. The seat is kept for longer,
@@ -166,7 +168,7 @@ func (p *peer) membersChanged(s *Step, resting bool) {
 
 // merge copies the state from a Sync into p. The Sync must not be older than p's state. end is the Sync's end with the
 // sides of the receiver.
-func (p *peer) merge(s *Step, e *Envelope, end *invitation.CallEnd) {
+func (p *peer) merge(s *Step, e *Envelope, end *protocol.CallEnd) {
 	in := e.Sync
 	p.mergeSeat(s, in)
 	// A Sync that has waited in a queue does not bring back a node that was lost meanwhile.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -72,12 +73,12 @@ func resumePromised(t *testing.T, file, key string) (c *cluster, devices []*devi
 	c.wait(2 * time.Minute)
 	for i, l := range legs {
 		d := c.online(l.User, "phone", i)
-		d.leg = invitation.Leg{
+		d.leg = protocol.Leg{
 			ID: invitation.NewID("alice", "phone", l.Key), LegID: l.LegID, Side: l.Side, Peer: l.Peer,
 			Talk: 2 * time.Minute, Joinable: true, KeepsTicket: true, Ticket: l.Ticket,
 		}
 		if len(legs) > 2 {
-			d.leg.Group = &invitation.LegGroup{ID: callID}
+			d.leg.Group = &protocol.LegGroup{ID: callID}
 		}
 		devices = append(devices, d)
 	}
@@ -92,7 +93,7 @@ func resumePromised(t *testing.T, file, key string) (c *cluster, devices []*devi
 func (d *device) connectedOthers() int {
 	v := d.view()
 	if v.Roster == nil {
-		return len(slices.DeleteFunc(slices.Clone(v.Peers), func(p invitation.PeerLeg) bool { return !p.Connected }))
+		return len(slices.DeleteFunc(slices.Clone(v.Peers), func(p protocol.PeerLeg) bool { return !p.Connected }))
 	}
 	absent := func(m invitation.Member) bool { return m.State != invitation.MemberConnected }
 	return len(slices.DeleteFunc(slices.Clone(v.Roster.Members), absent))

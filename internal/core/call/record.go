@@ -5,7 +5,8 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/call/record"
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 )
 
 // This file reads records from the leg's log, and relates them to the events and views that were sent before.
@@ -49,7 +50,7 @@ func (l *leg) talkIfPresent(now, until Time) time.Duration {
 		if !inCall && !missing {
 			return 0
 		}
-		return l.callClock(invitation.Earliest(until, p.known().mutedAt)) // any later media came from other members
+		return l.callClock(mono.Earliest(until, p.known().mutedAt)) // any later media came from other members
 	})
 }
 
@@ -80,10 +81,10 @@ func qualityOfTalk(r *record.Record, talk time.Duration) Quality {
 // node was silent. Without reports of media, nothing shows whether the users have talked in that time.
 func (l *leg) unansweredTalk(now Time, talk time.Duration) time.Duration {
 	p := l.last()
-	if len(l.peers) != 1 || p.lapsedAt == 0 || l.own.Media != invitation.MediaUnreported {
+	if len(l.peers) != 1 || p.lapsedAt == 0 || l.own.Media != protocol.MediaUnreported {
 		return 0
 	}
-	until := min(invitation.Earliest(now, p.missingSince(now)), l.link.signAt)
+	until := min(mono.Earliest(now, p.missingSince(now)), l.link.signAt)
 	lapse := until.Sub(p.aliveAt(now))
 	if !p.answered() || lapse <= longLapse {
 		return 0
@@ -101,7 +102,7 @@ func (l *leg) agreeOnTalk(now Time) {
 	}
 	p, r := l.last(), l.measure(now, l.stayKey())
 	talk := provenTalk(&r, emitted)
-	near := func(e *invitation.CallEnd) bool { return e != nil && (e.Talk-talk).Abs() <= tolerance }
+	near := func(e *protocol.CallEnd) bool { return e != nil && (e.Talk-talk).Abs() <= tolerance }
 	comesSecond := !p.follows && !l.before(p)
 	yields := f.origin == endedByPeer || comesSecond || !near(f.end)
 	switch {

@@ -6,16 +6,17 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // sendText passes a message from the device to a leg that is paired with its own.
-func (h *Home) sendText(s *Step, m *invitation.CallMessage) {
+func (h *Home) sendText(s *Step, m *protocol.CallMessage) {
 	h.inbox.answered()
 	l := h.find(m.ID)
 	if l == nil {
 		if m.Seq != 0 {
-			s.toDevice(h.session.Conn, &invitation.Talk{Error: &invitation.MessageError{
+			s.toDevice(h.session.Conn, &protocol.Talk{Error: &protocol.MessageError{
 				ID: m.ID, Seq: m.Seq, Error: invitation.NotFound,
 			}})
 		}
@@ -61,7 +62,7 @@ func (h *Home) receiveText(s *Step, e *Envelope) {
 	if t.EarlyOffer != "" && !l.admitEarlyOffer() {
 		return
 	}
-	m := invitation.CallMessage{
+	m := protocol.CallMessage{
 		ID: l.id, PeerLegID: t.From, Seq: t.Seq, Ack: t.Ack, Text: t.Text, AckMayWait: t.AckMayWait, EarlyOffer: t.EarlyOffer,
 	}
 	if l.group != nil {
@@ -85,7 +86,7 @@ func (l *leg) paired(user invitation.User, legID uint32) *peer {
 func (l *leg) linkID(p *peer, legID uint32) uint32 { return max(legID+l.own.Comebacks+p.Comebacks, 1) }
 
 // sendPeerText passes a message from the device to the directory, which forwards it to the user's devices.
-func (h *Home) sendPeerText(s *Step, m *invitation.PeerMessage) {
+func (h *Home) sendPeerText(s *Step, m *protocol.PeerMessage) {
 	s.send(lookup(s.View, Envelope{
 		From: h.address(s), To: facts.Address{Device: facts.Device{User: m.Peer}},
 		Peer: &PeerText{Stream: m.Stream, Seq: m.Seq, Text: m.Text},
@@ -98,14 +99,14 @@ func (h *Home) receivePeerText(s *Step, e *Envelope) {
 		return
 	}
 	h.inbox.expect(delivery{e.From, t.Stream, t.Seq})
-	s.toDevice(h.session.Conn, &invitation.Talk{Peer: &invitation.PeerMessage{
+	s.toDevice(h.session.Conn, &protocol.Talk{Peer: &protocol.PeerMessage{
 		Peer: e.From.Device.User, Stream: t.Stream, Seq: t.Seq, Text: t.Text,
 	}})
 }
 
 // sendReceipt passes the device's receipt to the sender, if the device was given that message. So a receipt needs no
 // permission of its own.
-func (h *Home) sendReceipt(s *Step, r *invitation.PeerReceipt) {
+func (h *Home) sendReceipt(s *Step, r *protocol.PeerReceipt) {
 	h.inbox.answered()
 	if to, ok := h.inbox.take(r); ok {
 		s.send(&Envelope{From: h.address(s), To: to, Receipt: &Receipt{Stream: r.Stream, Seq: r.Seq}})
@@ -113,13 +114,13 @@ func (h *Home) sendReceipt(s *Step, r *invitation.PeerReceipt) {
 }
 
 func (h *Home) receiveReceipt(s *Step, e *Envelope) {
-	s.toDevice(h.session.Conn, &invitation.Talk{Receipt: &invitation.PeerReceipt{
+	s.toDevice(h.session.Conn, &protocol.Talk{Receipt: &protocol.PeerReceipt{
 		Peer: e.From.Device.User, Stream: e.Receipt.Stream, Seq: e.Receipt.Seq, Offline: e.Receipt.Offline,
 	}})
 }
 
 const (
-	// maxUnanswered limits the frames that are sent to a device that answers none of them. [invitation.MessageFrames] says
+	// maxUnanswered limits the frames that are sent to a device that answers none of them. [protocol.MessageFrames] says
 	// how many frames a text counts as. Without the limit, a flood would fill the socket of a device that has paused, and
 	// the gateway would close its connection.
 	maxUnanswered = 128
@@ -154,7 +155,7 @@ func (b *inbox) admit(u *unanswered, now Time, text string) bool {
 	if u.frames >= maxUnanswered && now < u.lastAt.Add(trickle) {
 		return false
 	}
-	u.frames, u.lastAt = min(u.frames+int32(invitation.MessageFrames(text)), maxUnanswered), now
+	u.frames, u.lastAt = min(u.frames+int32(protocol.MessageFrames(text)), maxUnanswered), now
 	b.until = now.Add(inboxTime)
 	return true
 }
@@ -170,7 +171,7 @@ func (b *inbox) expect(d delivery) {
 }
 
 // take removes the delivery that a receipt answers, and returns its sender.
-func (b *inbox) take(r *invitation.PeerReceipt) (facts.Address, bool) {
+func (b *inbox) take(r *protocol.PeerReceipt) (facts.Address, bool) {
 	i := slices.IndexFunc(b.deliveries, func(d delivery) bool {
 		return d.seq == r.Seq && d.stream == r.Stream && d.from.Device.User == r.Peer
 	})

@@ -9,6 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/home"
 	"github.com/ringfleet/ringfleet/internal/core/lease"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -99,7 +100,7 @@ func TestAQuietCallSendsOnlyItsAudit(t *testing.T) {
 	alice.hangUp()
 	bob.acknowledge()
 	c.wait(time.Minute)
-	c.wantEvent(invitation.CallEnd{Reason: hungUp, By: caller, Talk: 62 * time.Minute})
+	c.wantEvent(protocol.CallEnd{Reason: hungUp, By: caller, Talk: 62 * time.Minute})
 }
 
 func TestAVanishedHomeIsRevoked(t *testing.T) {
@@ -176,7 +177,7 @@ func TestNoTicketIsRenewedWithoutTheOtherNode(t *testing.T) {
 	c := newCluster(t)
 	alice, bob := c.resting()
 	for _, d := range []*device{alice, bob} {
-		d.leg.Media = invitation.MediaConnected
+		d.leg.Media = protocol.MediaConnected
 		d.report()
 	}
 	c.cutLinks(1)
@@ -216,7 +217,7 @@ func TestANodeDoesNotVouchForASilentDevice(t *testing.T) {
 	c.kill(1)
 	c.wait(grace)
 	alice.acknowledge()
-	c.wantEvent(invitation.CallEnd{Reason: lost, By: callee, Talk: 2 * time.Minute})
+	c.wantEvent(protocol.CallEnd{Reason: lost, By: callee, Talk: 2 * time.Minute})
 }
 
 func TestAReconnectDoesNotShowARestingDeviceAsAway(t *testing.T) {

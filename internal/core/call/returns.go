@@ -5,7 +5,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/home"
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 )
 
 // This file keeps the work of the nodes from counting against a device that changes its node. A device that a node
@@ -56,7 +56,7 @@ func (l *leg) nextLoss(s *Step) (at, missingSince Time) {
 	}
 	for i := range l.peers {
 		p := &l.peers[i]
-		if lost := invitation.Earliest(at, l.seatLostAt(s, p)); lost != at {
+		if lost := mono.Earliest(at, l.seatLostAt(s, p)); lost != at {
 			at, missingSince = lost, p.missingSince(s.Now)
 		}
 	}

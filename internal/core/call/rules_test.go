@@ -8,6 +8,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -120,7 +121,7 @@ func TestOtherHomeDecidesThatDeviceIsLost(t *testing.T) {
 	alice.wantNoEnd()
 	c.wait(moment)
 	alice.wantEnd(lost, callee)
-	c.wantEvent(invitation.CallEnd{Reason: lost, By: callee, Talk: 10 * time.Second})
+	c.wantEvent(protocol.CallEnd{Reason: lost, By: callee, Talk: 10 * time.Second})
 	alice.acknowledge()
 	c.wait(c.config.Linger)
 	c.wantNoState()
@@ -137,7 +138,7 @@ func TestOwnHomeWaitsLonger(t *testing.T) {
 		t.Fatalf("events: %+v; bob is busy: %v", c.events, c.busy("bob"))
 	}
 	c.wait(moment)
-	c.wantEvent(invitation.CallEnd{Reason: lost, By: callee, Talk: 10 * time.Second})
+	c.wantEvent(protocol.CallEnd{Reason: lost, By: callee, Talk: 10 * time.Second})
 	if c.busy("alice") || c.busy("bob") {
 		t.Error("a user is busy after the end")
 	}
@@ -278,7 +279,7 @@ func TestHangUpGivesOneEvent(t *testing.T) {
 	alice, bob := c.talking()
 	bob.hangUp()
 	alice.acknowledge()
-	want := invitation.CallEnd{Reason: hungUp, By: callee, Talk: 10 * time.Second}
+	want := protocol.CallEnd{Reason: hungUp, By: callee, Talk: 10 * time.Second}
 	if a, b := alice.view(), bob.view(); !a.Settled || !b.Settled || *a.End != want || *b.End != want {
 		t.Errorf("alice has %+v, bob %+v", a, b)
 	}
@@ -313,11 +314,11 @@ func TestHangUpOfTheBackEndDoesNotWaitForTheDirectory(t *testing.T) {
 func TestHangUpOfBothSidesGivesOneEvent(t *testing.T) {
 	c := newCluster(t)
 	alice, bob := c.talking()
-	bob.leg.End = &invitation.CallEnd{Reason: hungUp, By: callee}
-	bob.queue(invitation.Talk{Leg: &bob.leg})
+	bob.leg.End = &protocol.CallEnd{Reason: hungUp, By: callee}
+	bob.queue(protocol.Talk{Leg: &bob.leg})
 	alice.hangUp()
 	c.wantNoState()
-	c.wantEvent(invitation.CallEnd{Reason: hungUp, By: caller, Talk: 10 * time.Second})
+	c.wantEvent(protocol.CallEnd{Reason: hungUp, By: caller, Talk: 10 * time.Second})
 }
 
 func TestEventSurvivesTheHomeWhereTheCallHasEnded(t *testing.T) {
@@ -328,7 +329,7 @@ func TestEventSurvivesTheHomeWhereTheCallHasEnded(t *testing.T) {
 	bob.acknowledge()
 	c.kill(0)
 	c.wait(time.Hour)
-	c.wantEvent(invitation.CallEnd{Reason: hungUp, By: caller, Talk: 10 * time.Second})
+	c.wantEvent(protocol.CallEnd{Reason: hungUp, By: caller, Talk: 10 * time.Second})
 }
 
 func TestHomeEmitsItselfIfTheOtherIsSilent(t *testing.T) {
@@ -339,7 +340,7 @@ func TestHomeEmitsItselfIfTheOtherIsSilent(t *testing.T) {
 	c.wait(2 * time.Second)
 	c.lose = nil
 	c.wait(time.Minute)
-	c.wantEvent(invitation.CallEnd{Reason: hungUp, By: caller, Talk: 10 * time.Second})
+	c.wantEvent(protocol.CallEnd{Reason: hungUp, By: caller, Talk: 10 * time.Second})
 }
 
 func TestEndThatIsReportedAgainGivesNoSecondEvent(t *testing.T) {
@@ -351,17 +352,17 @@ func TestEndThatIsReportedAgainGivesNoSecondEvent(t *testing.T) {
 	alice.connect(2)
 	alice.report()
 	c.wait(time.Minute)
-	c.wantEvent(invitation.CallEnd{Reason: hungUp, By: caller, Talk: 10 * time.Second})
+	c.wantEvent(protocol.CallEnd{Reason: hungUp, By: caller, Talk: 10 * time.Second})
 }
 
 func TestDeviceCannotForgeWhoHasHungUp(t *testing.T) {
 	for _, by := range []invitation.Side{caller, 0} {
 		c := newCluster(t)
 		alice, bob := c.talking()
-		bob.leg.End = &invitation.CallEnd{Reason: hungUp, By: by, Text: "forged"}
+		bob.leg.End = &protocol.CallEnd{Reason: hungUp, By: by, Text: "forged"}
 		bob.report()
 		alice.wantEnd(lost, callee)
-		c.wantEvent(invitation.CallEnd{Reason: lost, By: callee, Talk: 10 * time.Second})
+		c.wantEvent(protocol.CallEnd{Reason: lost, By: callee, Talk: 10 * time.Second})
 	}
 }
 
@@ -374,7 +375,7 @@ func TestDeviceCannotForgeTheDurationAtNewHome(t *testing.T) {
 		bob.leg.Talk = claimed
 		bob.hangUp()
 		c.wait(time.Minute)
-		c.wantEvent(invitation.CallEnd{Reason: hungUp, By: callee, Talk: time.Hour + 10*time.Second})
+		c.wantEvent(protocol.CallEnd{Reason: hungUp, By: callee, Talk: time.Hour + 10*time.Second})
 	}
 }
 
@@ -390,7 +391,7 @@ func TestShorterReportWinsIfBothHomesWereLost(t *testing.T) {
 	}
 	alice.hangUp()
 	bob.acknowledge()
-	c.wantEvent(invitation.CallEnd{Reason: hungUp, By: caller, Talk: 10 * time.Second})
+	c.wantEvent(protocol.CallEnd{Reason: hungUp, By: caller, Talk: 10 * time.Second})
 }
 
 func TestEventWaitsForMayInvite(t *testing.T) {
@@ -418,7 +419,7 @@ func TestBackEndHangsUp(t *testing.T) {
 			})
 		})
 	}
-	want := invitation.CallEnd{Reason: hungUp, Text: "no credit", Talk: 10 * time.Second}
+	want := protocol.CallEnd{Reason: hungUp, Text: "no credit", Talk: 10 * time.Second}
 	bob.wantEnd(hungUp, 0)
 	c.wait(2 * time.Second)
 	c.wantEvent(want)
@@ -465,7 +466,7 @@ func TestFloodOfPeerMessagesKeepsNoCallMessageOut(t *testing.T) {
 	carol := c.online("carol", "phone", 2)
 	bob.got = nil
 	for seq := range uint32(1000) {
-		carol.say(invitation.Talk{Peer: &invitation.PeerMessage{Peer: "bob", Stream: 1, Seq: seq + 1}})
+		carol.say(protocol.Talk{Peer: &protocol.PeerMessage{Peer: "bob", Stream: 1, Seq: seq + 1}})
 	}
 	alice.send(bob, 1)
 	if len(bob.got) != 128+1 || bob.messages() != 1 {
@@ -523,10 +524,10 @@ func TestHomeAwaitsALimitedNumberOfReceipts(t *testing.T) {
 	c := newCluster(t)
 	alice, bob := c.online("alice", "phone", 0), c.online("bob", "phone", 1)
 	receipt := func(seq uint32) {
-		bob.say(invitation.Talk{Receipt: &invitation.PeerReceipt{Peer: "alice", Stream: 1, Seq: seq}})
+		bob.say(protocol.Talk{Receipt: &protocol.PeerReceipt{Peer: "alice", Stream: 1, Seq: seq}})
 	}
 	for seq := range uint32(256 + 1) {
-		alice.say(invitation.Talk{Peer: &invitation.PeerMessage{Peer: "bob", Stream: 1, Seq: seq + 1}})
+		alice.say(protocol.Talk{Peer: &protocol.PeerMessage{Peer: "bob", Stream: 1, Seq: seq + 1}})
 		receipt(0)
 	}
 	receipt(1)

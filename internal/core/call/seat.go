@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/call/record"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -29,7 +30,7 @@ type Occupant struct {
 
 	Source  Source
 	Witness Witness
-	Media   invitation.Media
+	Media   protocol.Media
 	Vacated invitation.CallEndReason // how the call ends unless a new leg takes the seat; 0: it is not vacant
 	Hold    bool
 	Inputs  invitation.Inputs
@@ -95,7 +96,7 @@ func (o *Occupant) profile() invitation.Profile {
 // lacks reports whether o is a copy of a seat that has passed through a directory that does not know seats.
 func (o *Occupant) lacks(original *Occupant) bool {
 	lacksDetails := o.Details == nil && original.Details != nil
-	lacksMedia := o.Media == invitation.MediaUnreported && original.Media != invitation.MediaUnreported
+	lacksMedia := o.Media == protocol.MediaUnreported && original.Media != protocol.MediaUnreported
 	return lacksDetails || lacksMedia
 }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/call"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -20,7 +21,7 @@ func TestEarlyAnswerIsUnconfirmed(t *testing.T) {
 	c.wait(10 * time.Second)
 	alice.hangUp()
 	bob.acknowledge()
-	c.wantEvent(invitation.CallEnd{Reason: hungUp, By: caller, Talk: 10 * time.Second})
+	c.wantEvent(protocol.CallEnd{Reason: hungUp, By: caller, Talk: 10 * time.Second})
 	if e := c.events[0]; !e.Estimated || e.Unconfirmed != 30*time.Second {
 		t.Errorf("the event is %+v", e)
 	}
@@ -33,15 +34,15 @@ func TestSilenceIsNotTalk(t *testing.T) {
 	c.wait(50 * time.Second)
 	alice.hangUp()
 	c.wait(time.Second)
-	c.wantEvent(invitation.CallEnd{Reason: hungUp, By: caller, Talk: 10 * time.Second})
+	c.wantEvent(protocol.CallEnd{Reason: hungUp, By: caller, Talk: 10 * time.Second})
 }
 
 func TestEventSaysWhetherMediaHasConnected(t *testing.T) {
-	for reports, want := range map[[2]invitation.Media]invitation.MediaResult{
-		{}:                           invitation.MediaResultUnknown,
-		{invitation.MediaConnecting}: invitation.MediaResultNever,
-		{invitation.MediaConnecting, invitation.MediaConnected}: invitation.MediaResultOneSided,
-		{invitation.MediaStopped, invitation.MediaConnected}:    invitation.MediaResultConnected,
+	for reports, want := range map[[2]protocol.Media]protocol.MediaResult{
+		{}:                         protocol.MediaResultUnknown,
+		{protocol.MediaConnecting}: protocol.MediaResultNever,
+		{protocol.MediaConnecting, protocol.MediaConnected}: protocol.MediaResultOneSided,
+		{protocol.MediaStopped, protocol.MediaConnected}:    protocol.MediaResultConnected,
 	} {
 		c := newCluster(t)
 		alice, bob := c.talking()
@@ -75,14 +76,14 @@ func TestLimitOfTheHookEndsTheCallOfOlderDevices(t *testing.T) {
 	c.wait(moment)
 	alice.acknowledge()
 	bob.acknowledge()
-	c.wantEvent(invitation.CallEnd{Reason: hungUp, Talk: time.Minute, TimeLimit: true})
+	c.wantEvent(protocol.CallEnd{Reason: hungUp, Talk: time.Minute, TimeLimit: true})
 }
 
 func TestTextOfAnEndNeedsThePermission(t *testing.T) {
 	c := newCluster(t)
 	c.config.Restricted, c.hookDown = true, true
 	alice, bob := c.talking()
-	alice.leg.End = &invitation.CallEnd{Reason: hungUp, By: caller, Text: "secret"}
+	alice.leg.End = &protocol.CallEnd{Reason: hungUp, By: caller, Text: "secret"}
 	alice.report()
 	if bob.wantEnd(hungUp, caller); bob.view().End.Text != "" {
 		t.Errorf("bob got %+v", bob.view().End)
@@ -105,7 +106,7 @@ func TestJoinNeedsBothApps(t *testing.T) {
 func (c *cluster) lasting() (alice, bob *device) {
 	alice, bob = c.talking()
 	for _, d := range []*device{alice, bob} {
-		d.leg.Joinable, d.leg.Media = true, invitation.MediaConnected
+		d.leg.Joinable, d.leg.Media = true, protocol.MediaConnected
 		d.report()
 	}
 	return alice, bob

@@ -7,11 +7,13 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // Time is a point on the clock of the node that runs the machine.
-type Time = invitation.Time
+type Time = mono.Time
 
 // Config has the deployment's limits and policies. None of the numbers may be 0, except NoMediaTimeout.
 type Config struct {
@@ -90,7 +92,7 @@ type Verdict struct {
 type Ended struct {
 	ID             invitation.ID
 	Caller, Callee facts.Device // the name of the other side's device is "" if it is not known
-	End            invitation.CallEnd
+	End            protocol.CallEnd
 	// OneSided is set if the other side's device has not said that the call was answered. Either that device uses
 	// invitations only, it was lost together with its node, or this device has made the call up.
 	OneSided bool
@@ -102,7 +104,7 @@ type Ended struct {
 	Estimated   bool
 	Correction  bool
 	Unconfirmed time.Duration
-	Media       invitation.MediaResult
+	Media       protocol.MediaResult
 	// Group is set for a group call. Then Caller and Callee are as in [ticket.Charter], and End.By says only whether the
 	// back end has ended the call.
 	Group bool
@@ -121,7 +123,7 @@ type Quality struct {
 	Correction bool
 	// Unconfirmed is the time beyond the talk time that only one device has reported.
 	Unconfirmed time.Duration
-	Media       invitation.MediaResult
+	Media       protocol.MediaResult
 }
 
 // reached reports whether a time has come. The time 0 never comes.
@@ -137,34 +139,34 @@ func (s *Step) silence(conn uint64) time.Duration {
 	return s.Silence(conn)
 }
 
-func (s *Step) show(conn uint64, v *invitation.LegView) { s.toDevice(conn, &invitation.Talk{View: v}) }
+func (s *Step) show(conn uint64, v *protocol.LegView) { s.toDevice(conn, &protocol.Talk{View: v}) }
 
 // showFirst is like show, but puts the view before all other messages of this step, except for a Welcome.
-func (s *Step) showFirst(conn uint64, v *invitation.LegView) {
+func (s *Step) showFirst(conn uint64, v *protocol.LegView) {
 	isWelcome := func(e home.Effect) bool { return e.ToDevice != nil && e.ToDevice.Welcome != nil }
-	view := home.Effect{Conn: conn, ToDevice: &invitation.Down{Talk: &invitation.Talk{View: v}}}
+	view := home.Effect{Conn: conn, ToDevice: &protocol.Down{Talk: &protocol.Talk{View: v}}}
 	s.Out = slices.Insert(s.Out, slices.IndexFunc(s.Out, isWelcome)+1, view)
 }
 
 func (s *Step) send(e *Envelope) { s.Effects = append(s.Effects, Effect{Envelope: e}) }
 
 // passText is toDevice for a message of a call, with one allocation instead of three.
-func (s *Step) passText(conn uint64, m invitation.CallMessage) {
+func (s *Step) passText(conn uint64, m protocol.CallMessage) {
 	if conn == 0 {
 		return
 	}
 	all := &struct {
-		down    invitation.Down
-		talk    invitation.Talk
-		message invitation.CallMessage
+		down    protocol.Down
+		talk    protocol.Talk
+		message protocol.CallMessage
 	}{message: m}
 	all.down.Talk, all.talk.Message = &all.talk, &all.message
 	s.Out = append(s.Out, home.Effect{Conn: conn, ToDevice: &all.down})
 }
 
 // toDevice sends a message to a connection. If conn is 0, the message is dropped.
-func (s *Step) toDevice(conn uint64, t *invitation.Talk) {
+func (s *Step) toDevice(conn uint64, t *protocol.Talk) {
 	if conn != 0 {
-		s.Out = append(s.Out, home.Effect{Conn: conn, ToDevice: &invitation.Down{Talk: t}})
+		s.Out = append(s.Out, home.Effect{Conn: conn, ToDevice: &protocol.Down{Talk: t}})
 	}
 }

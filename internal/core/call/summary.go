@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -20,7 +21,7 @@ type Summary struct {
 	Dormant       bool // the call may have ended elsewhere, so lists leave it out; see pause.go
 
 	Hold, PeerHold       bool
-	Media, PeerMedia     invitation.Media
+	Media, PeerMedia     protocol.Media
 	Inputs, PeerInputs   invitation.Inputs
 	Quality, PeerQuality *invitation.Quality
 	Ongoing              *invitation.OngoingCall // nil: no new leg can take over the call

@@ -1,6 +1,8 @@
 package call
 
 import (
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -172,7 +174,7 @@ func (l *leg) meetsNewcomer(now Time, in *Sync) bool {
 }
 
 // endIn returns the end in a Sync, with the sides as this leg sees them. Two members of a group can have the same side.
-func (l *leg) endIn(in *Sync) *invitation.CallEnd {
+func (l *leg) endIn(in *Sync) *protocol.CallEnd {
 	if in.End == nil || in.End.By == 0 || in.Side != l.side {
 		return in.End
 	}
@@ -212,10 +214,10 @@ func (l *leg) receiveGone(s *Step, e *Envelope) {
 	case l.joinable() && new(p.describe(s.Now)).recent(s):
 		p.stopClock(s.Now)
 		p.Vacated, p.vacatedAt = invitation.CallLost, s.Now
-		p.awayAt = invitation.Earliest(p.awayAt, s.Now)
+		p.awayAt = mono.Earliest(p.awayAt, s.Now)
 	default:
 		p.stopClock(s.Now)
-		p.end = &invitation.CallEnd{Reason: invitation.CallLost, By: opposite(l.side), Talk: p.Held}
+		p.end = &protocol.CallEnd{Reason: invitation.CallLost, By: opposite(l.side), Talk: p.Held}
 		p.hasEnded, p.done = true, true
 	}
 }

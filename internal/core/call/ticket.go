@@ -6,7 +6,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 )
 
 // A home gives its device a signed copy of the seats. The device shows this ticket to its next home, which then neither
@@ -175,7 +175,7 @@ func (l *leg) callRoll(s *Step) {
 	l.group.rollCallAt = 0
 	for i := range l.peers {
 		if p := &l.peers[i]; p.seatKept() && !p.heard() {
-			p.awayAt = invitation.Earliest(p.awayAt, s.Now)
+			p.awayAt = mono.Earliest(p.awayAt, s.Now)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -108,7 +109,7 @@ func (l *leg) permit(now Time, p permission) {
 }
 
 // hasUsersText reports whether an end has a text that a device has written. Like a message, it needs the permission.
-func hasUsersText(end *invitation.CallEnd) bool { return end.Text != "" && end.By != 0 }
+func hasUsersText(end *protocol.CallEnd) bool { return end.Text != "" && end.By != 0 }
 
 // restoreText puts the other side's text back into an end that came before the permission, so that the event has it.
 func (l *leg) restoreText() {

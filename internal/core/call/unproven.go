@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/call/record"
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -42,7 +43,7 @@ func (l *leg) keepUnproven(t *ticket.Ticket, signed bool) {
 // reportUnproven notes whom the device believes to be in the call, until the leg has a seat. If the call is built
 // again, its members arrive one by one, and a device gives up the messages of those whom its roster lacks for a moment.
 // So with more than two users that counts as a comeback, after which both devices begin again.
-func (l *leg) reportUnproven(r *invitation.Leg) {
+func (l *leg) reportUnproven(r *protocol.Leg) {
 	u := l.group.unproven
 	if u == nil || r.Group == nil || l.group.admitted {
 		return

@@ -5,7 +5,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/home"
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 )
 
 // This file says which work of a home can wait while nodes are behind, and that such a wait counts against nobody.
@@ -15,7 +15,7 @@ import (
 func (h *Home) UrgentDeadline() Time {
 	at := h.ownDeadline()
 	for _, l := range h.legs {
-		at = invitation.Earliest(at, l.urgentDue)
+		at = mono.Earliest(at, l.urgentDue)
 	}
 	return at
 }

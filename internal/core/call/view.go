@@ -3,6 +3,7 @@ package call
 import (
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -128,8 +129,8 @@ func (l *leg) endedAtLimit() bool {
 	return byLimit(l.finale.end) && !overdue
 }
 
-func (l *leg) view(now Time) *invitation.LegView {
-	v := &invitation.LegView{
+func (l *leg) view(now Time) *protocol.LegView {
+	v := &protocol.LegView{
 		ID: l.id, LegID: l.own.LegID, MaxTalk: l.maxTalk(), Joinable: l.joinable() || l.group != nil, CanAdd: l.knowsGroups(),
 	}
 	if l.link.replaces != 0 && l.own.Details != nil {
@@ -143,7 +144,7 @@ func (l *leg) view(now Time) *invitation.LegView {
 		p := &l.peers[i]
 		v.Unsupported = v.Unsupported || p.shown == shownUnsupported
 		if p.heard() && p.shown >= shownAway {
-			v.Peers = append(v.Peers, invitation.PeerLeg{
+			v.Peers = append(v.Peers, protocol.PeerLeg{
 				LegID: p.LegID, Device: p.Device, Connected: p.shown == shownConnected, Joined: p.Rank > 0,
 				Hold: p.shownAs.hold, Inputs: p.shownAs.inputs,
 			})
@@ -154,7 +155,7 @@ func (l *leg) view(now Time) *invitation.LegView {
 
 // endToShow returns the end for the device. While another device is missing, the record has only the time that two
 // devices have confirmed. The user has talked for as long as the media was connected.
-func (l *leg) endToShow(now Time) *invitation.CallEnd {
+func (l *leg) endToShow(now Time) *protocol.CallEnd {
 	end := l.finale.end
 	missing := func(p *peer) bool { return !l.former(p) && !p.done && p.missingSince(now) != 0 }
 	lacksOtherSide := l.anyPeer(missing) || l.endedUnheard()

@@ -17,7 +17,10 @@
 // concurrent use. A call that breaks a rule returns a [invitation.CallError] and changes nothing.
 package device
 
-import "github.com/ringfleet/ringfleet/invitation"
+import (
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/invitation"
+)
 
 // Event is an event for the application (docs/spec.md §4).
 type Event uint8
@@ -43,7 +46,7 @@ func (e Event) Terminal() bool { return e >= Accepted }
 
 // Output has the actions that the host must take after an input.
 type Output struct {
-	Event   Event              // pass it to the application
-	Request invitation.Request // send this request
-	Word    invitation.Word    // send it; Kind NoWord: none
+	Event   Event            // pass it to the application
+	Request protocol.Request // send this request
+	Word    invitation.Word  // send it; Kind NoWord: none
 }

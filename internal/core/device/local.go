@@ -3,6 +3,7 @@ package device
 import (
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -78,7 +79,7 @@ func (l *Local) Word() invitation.Word {
 	return w
 }
 
-// Report returns the device's report on a resume, and on a [invitation.Retell]. It is the result of Word, or says that
+// Report returns the device's report on a resume, and on a [protocol.Retell]. It is the result of Word, or says that
 // the invitation was sent and has not ended. remaining is the last known time until its state expires.
 func (l *Local) Report(remaining time.Duration) invitation.Word {
 	w := l.Word()
@@ -90,14 +91,14 @@ func (l *Local) Report(remaining time.Duration) invitation.Word {
 
 // Resumed returns the state to include when the send is repeated for a server that has lost the invitation. It returns
 // nil if the invitation has ended. For remaining see [Local.Report].
-func (l *Local) Resumed(remaining time.Duration) *invitation.Resumed {
+func (l *Local) Resumed(remaining time.Duration) *protocol.Resumed {
 	switch {
 	case l.state.Terminal():
 		return nil
 	case l.state == invitation.LocalIdle:
-		return &invitation.Resumed{}
+		return &protocol.Resumed{}
 	}
-	return &invitation.Resumed{Local: l.state, Remaining: remaining, Confirmed: l.confirmed}
+	return &protocol.Resumed{Local: l.state, Remaining: remaining, Confirmed: l.confirmed}
 }
 
 // Send handles the application's send. The errors are AlreadySent and AlreadyEnd.
@@ -109,7 +110,7 @@ func (l *Local) Cancel() (Output, invitation.CallError) {
 }
 
 // Notice handles a notice from the server, including the notice in the answer to the send.
-func (l *Local) Notice(n *invitation.Notice) Output {
+func (l *Local) Notice(n *protocol.Notice) Output {
 	in := LocalProgress
 	switch {
 	case n.Local.Terminal():
@@ -123,7 +124,7 @@ func (l *Local) Notice(n *invitation.Notice) Output {
 
 // Current reports whether a handled notice has the current state of the invitation. Otherwise it is outdated, and so is
 // its remaining time.
-func (l *Local) Current(n *invitation.Notice) bool { return n.Local == l.state }
+func (l *Local) Current(n *protocol.Notice) bool { return n.Local == l.state }
 
 // Rejected handles an error in the answer to the send or the cancel.
 func (l *Local) Rejected(err invitation.CallError) Output {
@@ -146,11 +147,11 @@ func (l *Local) NotLoggedIn() Output {
 	return l.fail(invitation.LocalNotLoggedIn, invitation.NoReason)
 }
 
-func (l *Local) step(in LocalInput, n *invitation.Notice, err invitation.CallError) (Output, invitation.CallError) {
+func (l *Local) step(in LocalInput, n *protocol.Notice, err invitation.CallError) (Output, invitation.CallError) {
 	return localTable[l.state][in].do(l, n, err)
 }
 
-type localDo func(l *Local, n *invitation.Notice, err invitation.CallError) (Output, invitation.CallError)
+type localDo func(l *Local, n *protocol.Notice, err invitation.CallError) (Output, invitation.CallError)
 
 type localRule struct {
 	verdict Verdict
@@ -201,27 +202,27 @@ var localTable = func() (t [invitation.LocalStates][LocalInputs]localRule) {
 	return t
 }()
 
-func localIgnore(*Local, *invitation.Notice, invitation.CallError) (Output, invitation.CallError) {
+func localIgnore(*Local, *protocol.Notice, invitation.CallError) (Output, invitation.CallError) {
 	return Output{}, invitation.OK
 }
 
 func localReject(err invitation.CallError) localDo {
-	return func(*Local, *invitation.Notice, invitation.CallError) (Output, invitation.CallError) {
+	return func(*Local, *protocol.Notice, invitation.CallError) (Output, invitation.CallError) {
 		return Output{}, err
 	}
 }
 
-func localSend(l *Local, _ *invitation.Notice, _ invitation.CallError) (Output, invitation.CallError) {
+func localSend(l *Local, _ *protocol.Notice, _ invitation.CallError) (Output, invitation.CallError) {
 	if l.sending {
 		return Output{}, invitation.AlreadySent
 	}
 	l.sending = true
-	return Output{Request: invitation.Send}, invitation.OK
+	return Output{Request: protocol.Send}, invitation.OK
 }
 
 // localCancelIdle rejects a cancel before the send. A cancel before the answer to the send waits for the id in that
 // answer.
-func localCancelIdle(l *Local, _ *invitation.Notice, _ invitation.CallError) (Output, invitation.CallError) {
+func localCancelIdle(l *Local, _ *protocol.Notice, _ invitation.CallError) (Output, invitation.CallError) {
 	if !l.sending {
 		return Output{}, invitation.NotStarted
 	}
@@ -229,18 +230,18 @@ func localCancelIdle(l *Local, _ *invitation.Notice, _ invitation.CallError) (Ou
 	return Output{}, invitation.OK
 }
 
-func localCancel(l *Local, _ *invitation.Notice, _ invitation.CallError) (Output, invitation.CallError) {
+func localCancel(l *Local, _ *protocol.Notice, _ invitation.CallError) (Output, invitation.CallError) {
 	if l.confirmed != "" {
 		return Output{}, invitation.AlreadyEnd
 	}
 	l.canceling = true
-	return Output{Request: invitation.Cancel}, invitation.OK
+	return Output{Request: protocol.Cancel}, invitation.OK
 }
 
-func localProgress(l *Local, n *invitation.Notice, _ invitation.CallError) (Output, invitation.CallError) {
+func localProgress(l *Local, n *protocol.Notice, _ invitation.CallError) (Output, invitation.CallError) {
 	var out Output
 	if l.state == invitation.LocalIdle && l.canceling {
-		out.Request = invitation.Cancel
+		out.Request = protocol.Cancel
 	}
 	l.id, l.sending = n.ID, false
 	if n.Local > l.state {
@@ -252,7 +253,7 @@ func localProgress(l *Local, n *invitation.Notice, _ invitation.CallError) (Outp
 	return out, invitation.OK
 }
 
-func localConfirm(l *Local, n *invitation.Notice, err invitation.CallError) (Output, invitation.CallError) {
+func localConfirm(l *Local, n *protocol.Notice, err invitation.CallError) (Output, invitation.CallError) {
 	out, _ := localProgress(l, n, err)
 	if l.canceling {
 		return out, invitation.OK
@@ -264,7 +265,7 @@ func localConfirm(l *Local, n *invitation.Notice, err invitation.CallError) (Out
 	return out, invitation.OK
 }
 
-func localEnd(l *Local, n *invitation.Notice, _ invitation.CallError) (Output, invitation.CallError) {
+func localEnd(l *Local, n *protocol.Notice, _ invitation.CallError) (Output, invitation.CallError) {
 	l.id, l.sending = n.ID, false
 	if l.confirmed != "" && !n.Verdict {
 		return Output{Word: l.Word()}, invitation.OK
@@ -287,7 +288,7 @@ var localEvents = [invitation.LocalStates]Event{
 
 // localSendRejected handles a rejected send. The invitation was not sent, so it can be sent again. The exception is
 // ALREADY_END, which means that it was sent before, and that its outcome is lost.
-func localSendRejected(l *Local, _ *invitation.Notice, err invitation.CallError) (Output, invitation.CallError) {
+func localSendRejected(l *Local, _ *protocol.Notice, err invitation.CallError) (Output, invitation.CallError) {
 	if err == invitation.AlreadyEnd {
 		return l.fail(invitation.LocalExpire, invitation.OutcomeForgotten), invitation.OK
 	}
@@ -297,18 +298,18 @@ func localSendRejected(l *Local, _ *invitation.Notice, err invitation.CallError)
 
 // localCancelRejected handles a rejected cancel. After ALREADY_END a notice with the outcome follows. After NOT_FOUND
 // no notice follows.
-func localCancelRejected(l *Local, _ *invitation.Notice, err invitation.CallError) (Output, invitation.CallError) {
+func localCancelRejected(l *Local, _ *protocol.Notice, err invitation.CallError) (Output, invitation.CallError) {
 	if err == invitation.NotFound {
 		return l.fail(invitation.LocalExpire, invitation.OutcomeForgotten), invitation.OK
 	}
 	return Output{}, invitation.OK
 }
 
-func localForget(l *Local, _ *invitation.Notice, _ invitation.CallError) (Output, invitation.CallError) {
+func localForget(l *Local, _ *protocol.Notice, _ invitation.CallError) (Output, invitation.CallError) {
 	return l.fail(invitation.LocalExpire, invitation.OutcomeForgotten), invitation.OK
 }
 
-func localDone(l *Local, n *invitation.Notice, _ invitation.CallError) (Output, invitation.CallError) {
+func localDone(l *Local, n *protocol.Notice, _ invitation.CallError) (Output, invitation.CallError) {
 	l.settled = l.settled || n.Settled
 	if l.settled {
 		return Output{}, invitation.OK
@@ -316,7 +317,7 @@ func localDone(l *Local, n *invitation.Notice, _ invitation.CallError) (Output, 
 	return Output{Word: l.Word()}, invitation.OK
 }
 
-func localSettle(l *Local, _ *invitation.Notice, _ invitation.CallError) (Output, invitation.CallError) {
+func localSettle(l *Local, _ *protocol.Notice, _ invitation.CallError) (Output, invitation.CallError) {
 	l.settled = true
 	return Output{}, invitation.OK
 }

@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -15,7 +16,7 @@ var id = invitation.NewID("alice", "phone", "key")
 // localStep is an input of a Local in all its detail.
 type localStep struct {
 	in     LocalInput
-	notice invitation.Notice
+	notice protocol.Notice
 	err    invitation.CallError
 }
 
@@ -42,7 +43,7 @@ func (s localStep) do(l *Local) (Output, invitation.CallError) {
 // localSteps has all inputs that differ in effect.
 var localSteps = func() (steps []localStep) {
 	notice := func(in LocalInput, state invitation.LocalState, confirm invitation.Device, verdict, settled bool) {
-		n := invitation.Notice{
+		n := protocol.Notice{
 			ID: id, Side: invitation.Caller, Local: state, Confirm: confirm, Verdict: verdict, Settled: settled,
 		}
 		if state == invitation.LocalFailure {
@@ -90,7 +91,7 @@ func checkLocal(before Local, s localStep) (Local, error) {
 		return after, fmt.Errorf("%s, but it changed something", err.String())
 	case after.state < before.state && before.state.Terminal() || before.state.Terminal() && moved:
 		return after, fmt.Errorf("from %s to %s", before.state, after.state)
-	case before.state.Terminal() && (out.Event != NoEvent || out.Request != invitation.NoRequest):
+	case before.state.Terminal() && (out.Event != NoEvent || out.Request != protocol.NoRequest):
 		return after, fmt.Errorf("after the end: %+v", out)
 	case out.Event.Terminal() != (moved && after.state.Terminal()):
 		return after, fmt.Errorf("event %s with the move to %s", out.Event, after.state)
@@ -100,7 +101,7 @@ func checkLocal(before Local, s localStep) (Local, error) {
 		return after, fmt.Errorf("confirmed %s, then %s", before.confirmed, after.confirmed)
 	case after.confirmed != "" && after.canceling && before.confirmed == "":
 		return after, fmt.Errorf("confirmed after asking to cancel")
-	case before.confirmed != "" && out.Request == invitation.Cancel:
+	case before.confirmed != "" && out.Request == protocol.Cancel:
 		return after, fmt.Errorf("asks to cancel after the confirm")
 	case before.confirmed != "" && out.Event.Terminal() && s.in == LocalEnded && !s.notice.Verdict:
 		return after, fmt.Errorf("confirmed, and ended without the callee's word")
@@ -155,7 +156,7 @@ func TestLocalSequences(t *testing.T) {
 				ends++
 			}
 			confirmed = confirmed || out.Word.Kind == invitation.WordConfirmed
-			asked = asked || out.Request == invitation.Cancel
+			asked = asked || out.Request == protocol.Cancel
 		}
 		if ends > 1 || confirmed && asked || (ends == 1) != l.State().Terminal() {
 			t.Fatalf("%d ends, confirmed %v, asked to cancel %v, in %s", ends, confirmed, asked, l.State())
@@ -199,7 +200,7 @@ func TestLocalSendRejected(t *testing.T) {
 
 func send(t *testing.T, l *Local) {
 	t.Helper()
-	if out, err := l.Send(); err != invitation.OK || out.Request != invitation.Send {
+	if out, err := l.Send(); err != invitation.OK || out.Request != protocol.Send {
 		t.Fatalf("send: %+v, %s", out, err)
 	}
 }
@@ -211,10 +212,10 @@ func TestLocalCancelOvertakesTheAnswer(t *testing.T) {
 	if out, err := l.Cancel(); err != invitation.OK || out != (Output{}) {
 		t.Fatalf("cancel: %+v, %s", out, err)
 	}
-	out := l.Notice(&invitation.Notice{
+	out := l.Notice(&protocol.Notice{
 		ID: id, Side: invitation.Caller, Local: invitation.LocalReceivedByRemote, Confirm: "phone",
 	})
-	if out.Request != invitation.Cancel || out.Event != ReceivedByPeer || out.Word.Kind != invitation.NoWord ||
+	if out.Request != protocol.Cancel || out.Event != ReceivedByPeer || out.Word.Kind != invitation.NoWord ||
 		l.ID() != id {
 		t.Errorf("the answer: %+v", out)
 	}
@@ -223,7 +224,7 @@ func TestLocalCancelOvertakesTheAnswer(t *testing.T) {
 // TestLocalTakesOver: the machine adopts all values of the final notice.
 func TestLocalTakesOver(t *testing.T) {
 	l := Local{state: invitation.LocalReceivedByRemote}
-	l.Notice(&invitation.Notice{
+	l.Notice(&protocol.Notice{
 		ID: id, Local: invitation.LocalFailure, Code: uint8(invitation.LocalRemoteNoResponse), Reason: invitation.NoResponse,
 		Response: "x",
 	})

@@ -3,6 +3,7 @@ package device
 import (
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -74,7 +75,7 @@ func (r *Remote) Word() invitation.Word {
 	return w
 }
 
-// Report returns the device's report on a resume, on a [invitation.Retell], and on a Welcome that requests it. It is
+// Report returns the device's report on a resume, on a [protocol.Retell], and on a Welcome that requests it. It is
 // the result of Word, or says that the device has accepted and includes the response. remaining is the last known time
 // until its state expires.
 func (r *Remote) Report(remaining time.Duration, response string) invitation.Word {
@@ -99,7 +100,7 @@ func (r *Remote) Refuse() (Output, invitation.CallError) {
 }
 
 // Notice handles a notice from the server.
-func (r *Remote) Notice(n *invitation.Notice) Output {
+func (r *Remote) Notice(n *protocol.Notice) Output {
 	in := RemoteEnded
 	switch n.Remote {
 	case invitation.RemoteIdle, invitation.RemoteInvitationReceived:
@@ -117,7 +118,7 @@ func (r *Remote) Notice(n *invitation.Notice) Output {
 
 // Current reports whether a handled notice has the current state of the invitation. Otherwise it is outdated, and so is
 // its remaining time.
-func (r *Remote) Current(n *invitation.Notice) bool { return n.Remote == r.state }
+func (r *Remote) Current(n *protocol.Notice) bool { return n.Remote == r.state }
 
 // Rejected handles an error in the answer to the accept or the refuse.
 func (r *Remote) Rejected(err invitation.CallError) Output {
@@ -131,11 +132,11 @@ func (r *Remote) Forget() Output {
 	return out
 }
 
-func (r *Remote) step(in RemoteInput, n *invitation.Notice, err invitation.CallError) (Output, invitation.CallError) {
+func (r *Remote) step(in RemoteInput, n *protocol.Notice, err invitation.CallError) (Output, invitation.CallError) {
 	return remoteTable[r.state][in].do(r, n, err)
 }
 
-type remoteDo func(r *Remote, n *invitation.Notice, err invitation.CallError) (Output, invitation.CallError)
+type remoteDo func(r *Remote, n *protocol.Notice, err invitation.CallError) (Output, invitation.CallError)
 
 type remoteRule struct {
 	verdict Verdict
@@ -198,21 +199,21 @@ var remoteTable = func() (t [invitation.RemoteStates][RemoteInputs]remoteRule) {
 	return t
 }()
 
-func remoteIgnore(*Remote, *invitation.Notice, invitation.CallError) (Output, invitation.CallError) {
+func remoteIgnore(*Remote, *protocol.Notice, invitation.CallError) (Output, invitation.CallError) {
 	return Output{}, invitation.OK
 }
 
 func remoteReject(err invitation.CallError) remoteDo {
-	return func(*Remote, *invitation.Notice, invitation.CallError) (Output, invitation.CallError) {
+	return func(*Remote, *protocol.Notice, invitation.CallError) (Output, invitation.CallError) {
 		return Output{}, err
 	}
 }
 
-func remoteWord(r *Remote, _ *invitation.Notice, _ invitation.CallError) (Output, invitation.CallError) {
+func remoteWord(r *Remote, _ *protocol.Notice, _ invitation.CallError) (Output, invitation.CallError) {
 	return Output{Word: r.Word()}, invitation.OK
 }
 
-func remoteOffered(r *Remote, _ *invitation.Notice, _ invitation.CallError) (Output, invitation.CallError) {
+func remoteOffered(r *Remote, _ *protocol.Notice, _ invitation.CallError) (Output, invitation.CallError) {
 	r.state = invitation.RemoteInvitationReceived
 	return Output{Event: Received, Word: r.Word()}, invitation.OK
 }
@@ -220,7 +221,7 @@ func remoteOffered(r *Remote, _ *invitation.Notice, _ invitation.CallError) (Out
 // remoteNeverShown answers for an invitation that this process has never shown. Either the invitation has already
 // ended, or an earlier process with the same device id has accepted it. The report of that process is lost, so this
 // process reports a failure.
-func remoteNeverShown(r *Remote, n *invitation.Notice, _ invitation.CallError) (Output, invitation.CallError) {
+func remoteNeverShown(r *Remote, n *protocol.Notice, _ invitation.CallError) (Output, invitation.CallError) {
 	r.settled = n.Settled
 	if r.settled {
 		return Output{}, invitation.OK
@@ -234,24 +235,24 @@ func remoteNeverShown(r *Remote, n *invitation.Notice, _ invitation.CallError) (
 	}}, invitation.OK
 }
 
-func remoteAccept(r *Remote, _ *invitation.Notice, _ invitation.CallError) (Output, invitation.CallError) {
+func remoteAccept(r *Remote, _ *protocol.Notice, _ invitation.CallError) (Output, invitation.CallError) {
 	if r.refusing {
 		return Output{}, invitation.AlreadyEnd
 	}
 	r.state = invitation.RemoteAcceptSentToLocal
-	return Output{Request: invitation.Accept}, invitation.OK
+	return Output{Request: protocol.Accept}, invitation.OK
 }
 
 // remoteRefuse sends the request to refuse. The state changes when the server reports that the refusal has won.
-func remoteRefuse(r *Remote, _ *invitation.Notice, _ invitation.CallError) (Output, invitation.CallError) {
+func remoteRefuse(r *Remote, _ *protocol.Notice, _ invitation.CallError) (Output, invitation.CallError) {
 	if r.refusing {
 		return Output{}, invitation.AlreadyEnd
 	}
 	r.refusing = true
-	return Output{Request: invitation.Refuse}, invitation.OK
+	return Output{Request: protocol.Refuse}, invitation.OK
 }
 
-func remoteEnd(r *Remote, n *invitation.Notice, _ invitation.CallError) (Output, invitation.CallError) {
+func remoteEnd(r *Remote, n *protocol.Notice, _ invitation.CallError) (Output, invitation.CallError) {
 	r.state, r.code, r.reason = n.Remote, invitation.RemoteError(n.Code), n.Reason
 	r.settled = n.Settled
 	return Output{Event: remoteEvents[r.state], Word: r.Word()}, invitation.OK
@@ -266,18 +267,18 @@ var remoteEvents = [invitation.RemoteStates]Event{
 
 // remoteRejected handles a rejected accept or refusal. After ALREADY_END a notice with the outcome follows. After
 // NOT_FOUND no notice follows.
-func remoteRejected(r *Remote, _ *invitation.Notice, err invitation.CallError) (Output, invitation.CallError) {
+func remoteRejected(r *Remote, _ *protocol.Notice, err invitation.CallError) (Output, invitation.CallError) {
 	if err == invitation.NotFound {
 		return r.fail(), invitation.OK
 	}
 	return Output{}, invitation.OK
 }
 
-func remoteForget(r *Remote, _ *invitation.Notice, _ invitation.CallError) (Output, invitation.CallError) {
+func remoteForget(r *Remote, _ *protocol.Notice, _ invitation.CallError) (Output, invitation.CallError) {
 	return r.fail(), invitation.OK
 }
 
-func remoteDone(r *Remote, n *invitation.Notice, _ invitation.CallError) (Output, invitation.CallError) {
+func remoteDone(r *Remote, n *protocol.Notice, _ invitation.CallError) (Output, invitation.CallError) {
 	r.settled = r.settled || n.Settled
 	if r.settled {
 		return Output{}, invitation.OK
@@ -285,7 +286,7 @@ func remoteDone(r *Remote, n *invitation.Notice, _ invitation.CallError) (Output
 	return Output{Word: r.Word()}, invitation.OK
 }
 
-func remoteSettle(r *Remote, _ *invitation.Notice, _ invitation.CallError) (Output, invitation.CallError) {
+func remoteSettle(r *Remote, _ *protocol.Notice, _ invitation.CallError) (Output, invitation.CallError) {
 	r.settled = true
 	return Output{}, invitation.OK
 }

@@ -7,13 +7,14 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // remoteStep is an input of a Remote in all its detail.
 type remoteStep struct {
 	in     RemoteInput
-	notice invitation.Notice
+	notice protocol.Notice
 	err    invitation.CallError
 }
 
@@ -46,7 +47,7 @@ var remoteSteps = func() (steps []remoteStep) {
 	}
 	for s := invitation.RemoteInvitationReceived; s <= invitation.RemoteFailure; s++ {
 		for _, settled := range []bool{false, true} {
-			n := invitation.Notice{ID: id, Side: invitation.Callee, Remote: s, Settled: settled}
+			n := protocol.Notice{ID: id, Side: invitation.Callee, Remote: s, Settled: settled}
 			if s == invitation.RemoteFailure {
 				n.Code = uint8(invitation.RemoteExpire)
 			}
@@ -84,13 +85,13 @@ func checkRemote(before Remote, s remoteStep) (Remote, error) {
 	case rule.verdict == ignore && (err != invitation.OK || after != before || out != Output{}):
 		return after, fmt.Errorf("ignored, but %s, %+v, changed %v", err.String(), out, after != before)
 	case rule.verdict == repeat &&
-		(err != invitation.OK || unsettled != before || out.Event != NoEvent || out.Request != invitation.NoRequest):
+		(err != invitation.OK || unsettled != before || out.Event != NoEvent || out.Request != protocol.NoRequest):
 		return after, fmt.Errorf("repeated, but %s, %+v, changed %v", err.String(), out, unsettled != before)
 	case moved && !slices.Contains(rule.to, after.state):
 		return after, fmt.Errorf("moved to %s, which the table does not have", after.state)
 	case err != invitation.OK && (after != before || out != Output{}):
 		return after, fmt.Errorf("%s, but it changed something", err.String())
-	case before.state.Terminal() && (moved || out.Event != NoEvent || out.Request != invitation.NoRequest):
+	case before.state.Terminal() && (moved || out.Event != NoEvent || out.Request != protocol.NoRequest):
 		return after, fmt.Errorf("after the end: %s, %+v", after.state, out)
 	case after.state < before.state:
 		return after, fmt.Errorf("backwards from %s to %s", before.state, after.state)
@@ -173,13 +174,13 @@ func TestRemoteNeverShown(t *testing.T) {
 		invitation.RemoteFailure:           invitation.RemoteFailure,
 	} {
 		var r Remote
-		out := r.Notice(&invitation.Notice{ID: id, Side: invitation.Callee, Remote: state})
+		out := r.Notice(&protocol.Notice{ID: id, Side: invitation.Callee, Remote: state})
 		word := invitation.Word{ID: id, Side: invitation.Callee, Kind: invitation.WordDone, Remote: want}
 		if out.Word != word || out.Event != NoEvent || r.Shown() {
 			t.Errorf("%s: %+v, shown %v", state, out, r.Shown())
 		}
 		if out := r.Notice(
-			&invitation.Notice{ID: id, Side: invitation.Callee, Remote: state, Settled: true},
+			&protocol.Notice{ID: id, Side: invitation.Callee, Remote: state, Settled: true},
 		); out != (Output{}) ||
 			!r.Settled() {
 			t.Errorf("%s, settled: %+v", state, out)
@@ -190,11 +191,11 @@ func TestRemoteNeverShown(t *testing.T) {
 // TestRemoteTakesOver: the machine adopts all values of the final notice.
 func TestRemoteTakesOver(t *testing.T) {
 	var r Remote
-	r.Notice(&invitation.Notice{ID: id, Remote: invitation.RemoteInvitationReceived})
+	r.Notice(&protocol.Notice{ID: id, Remote: invitation.RemoteInvitationReceived})
 	if _, err := r.Accept(); err != invitation.OK {
 		t.Fatal(err)
 	}
-	out := r.Notice(&invitation.Notice{
+	out := r.Notice(&protocol.Notice{
 		ID: id, Remote: invitation.RemoteFailure, Code: uint8(invitation.RemoteLocalOffline),
 		Reason: invitation.CallerOffline,
 	})

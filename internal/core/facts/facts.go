@@ -4,12 +4,13 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // Facts are the facts about an invitation that one node has. The zero value has none.
 type Facts struct {
-	Invite *invitation.Terms // nil: unknown. Immutable
+	Invite *protocol.Terms // nil: unknown. Immutable
 
 	Caller Place // where the caller's device is connected
 	// Confirmed is the recipient whose accept the caller's device has confirmed. That device never confirms another
@@ -24,7 +25,7 @@ type Facts struct {
 }
 
 // timedStages is the number of stages that expire: Offering, Ringing, Accepting.
-const timedStages = int(invitation.Accepting) + 1
+const timedStages = int(protocol.Accepting) + 1
 
 // Recipient is a device of the callee.
 type Recipient struct {
@@ -32,8 +33,8 @@ type Recipient struct {
 	Place    Place
 	Response string                 // sent with Reply
 	Seen     bool                   // the device has shown the invitation
-	Reply    invitation.Request     // Accept or Refuse; NoRequest: none yet
-	Busy     bool                   // see [invitation.Call.Busy]
+	Reply    protocol.Request       // Accept or Refuse; NoRequest: none yet
+	Busy     bool                   // see [protocol.Call.Busy]
 	End      invitation.RemoteState // the terminal state that the device has reported; RemoteIdle: none yet
 
 	Skipped bool // the device's home did not show the invitation to it, and will not

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -29,7 +30,7 @@ func (f *Facts) Merge(o *Facts) bool {
 		f.Decision = o.Decision
 	}
 	for i := range f.Deadlines {
-		f.Deadlines[i] = invitation.Earliest(f.Deadlines[i], o.Deadlines[i])
+		f.Deadlines[i] = mono.Earliest(f.Deadlines[i], o.Deadlines[i])
 	}
 	return !f.equal(&before)
 }

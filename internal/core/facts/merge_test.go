@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"testing"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -57,7 +58,7 @@ func pick[T any](r *rand.Rand, values ...T) T { return values[r.IntN(len(values)
 // The callee's devices.
 const phone, pad, desk = invitation.Device("phone"), invitation.Device("pad"), invitation.Device("desk")
 
-var someInvite = &invitation.Terms{Caller: "alice", Device: "a", Callee: "bob", Timers: invitation.DefaultTimers}
+var someInvite = &protocol.Terms{Caller: "alice", Device: "a", Callee: "bob", Timers: invitation.DefaultTimers}
 
 var someProfiles = []*invitation.Profile{nil, {Name: "Bob"}, {Name: "Bob", Picture: "https://a.test"}, {Name: "Rob"}}
 
@@ -95,7 +96,7 @@ func randomFacts(r *rand.Rand) Facts {
 		if r.IntN(2) == 0 {
 			f.Set(Recipient{
 				Name: d, Place: randomPlace(r), Seen: pick(r, true, false), Skipped: pick(r, true, false),
-				Full: pick(r, true, false), Reply: pick(r, invitation.NoRequest, invitation.Accept, invitation.Refuse),
+				Full: pick(r, true, false), Reply: pick(r, protocol.NoRequest, protocol.Accept, protocol.Refuse),
 				Response: pick(r, "", "yes", "no"), End: invitation.RemoteState(r.IntN(3) * 2),
 				HomeReason: invitation.Reason(r.IntN(3)), Busy: pick(r, true, false), Profile: pick(r, someProfiles...),
 			})
@@ -139,13 +140,13 @@ func TestLaterLogin(t *testing.T) {
 	}{
 		{
 			"the app was started again after a refusal",
-			Recipient{Place: place(1, 0), Seen: true, Reply: invitation.Refuse, End: invitation.RemoteRefused},
+			Recipient{Place: place(1, 0), Seen: true, Reply: protocol.Refuse, End: invitation.RemoteRefused},
 			Recipient{Place: place(2, 0)},
 			Recipient{Place: place(2, 0)},
 		},
 		{
 			"the app was started again after it was told \"accepted\"",
-			Recipient{Place: place(1, 0), Seen: true, Reply: invitation.Accept, End: invitation.RemoteAccepted},
+			Recipient{Place: place(1, 0), Seen: true, Reply: protocol.Accept, End: invitation.RemoteAccepted},
 			Recipient{Place: place(2, 0)},
 			Recipient{Place: place(2, 0), End: invitation.RemoteAccepted},
 		},

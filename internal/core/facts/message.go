@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -85,11 +86,11 @@ func (b *Busy) Refuses(now Time, f *Facts) bool {
 		callsBack = true
 	}
 	rings := f.Invite.Important || callsBack || b.Consults(f.Invite)
-	return !rings && f.State().Stage == invitation.Offering
+	return !rings && f.State().Stage == protocol.Offering
 }
 
 // Consults reports whether an invitation takes the user from the call with b.With into another call of that user.
-func (b *Busy) Consults(t *invitation.Terms) bool {
+func (b *Busy) Consults(t *protocol.Terms) bool {
 	return t.Adds.Adder().Consulted && b.With == t.Caller
 }
 

@@ -1,17 +1,20 @@
 package facts
 
-import "github.com/ringfleet/ringfleet/invitation"
+import (
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/invitation"
+)
 
 // Notice returns the notice for the caller's device, or for the callee's device d. s must be the result of f.State, and
-// f.Invite must be set. It selects the view that the device gets; [invitation.View.Notice] builds every notice.
-func (f *Facts) Notice(s State, side invitation.Side, d invitation.Device, now Time) invitation.Notice {
+// f.Invite must be set. It selects the view that the device gets; [protocol.View.Notice] builds every notice.
+func (f *Facts) Notice(s State, side invitation.Side, d invitation.Device, now Time) protocol.Notice {
 	switch {
 	case side != invitation.Caller:
 		s = f.stateFor(s, d)
-	case s.Stage == invitation.Confirmed:
+	case s.Stage == protocol.Confirmed:
 		// The caller's device gets the same notice before and after its confirm, with Confirm set. Otherwise the confirm
 		// would cause one more notice, which tells the device nothing new.
-		s.Stage = invitation.Accepting
+		s.Stage = protocol.Accepting
 	}
 	v := s.View()
 	v.Terms = f.Invite
@@ -36,12 +39,12 @@ func (f *Facts) RemoteState(s State, d invitation.Device) invitation.RemoteState
 func (f *Facts) stateFor(s State, d invitation.Device) State {
 	r := f.Recipient(d)
 	ended := func(why invitation.Reason) State {
-		return State{Stage: invitation.Ended, Outcome: OutcomeOf(why), Reason: why}
+		return State{Stage: protocol.Ended, Outcome: OutcomeOf(why), Reason: why}
 	}
 	switch {
-	case s.Stage == invitation.Confirmed && s.Answerer == d && r.Reply != invitation.Accept:
+	case s.Stage == protocol.Confirmed && s.Answerer == d && r.Reply != protocol.Accept:
 		return ended(invitation.CalleeLost)
-	case s.Stage >= invitation.Confirmed:
+	case s.Stage >= protocol.Confirmed:
 		return s
 	case r.HomeReason != invitation.NoReason:
 		return ended(r.HomeReason)
@@ -50,11 +53,11 @@ func (f *Facts) stateFor(s State, d invitation.Device) State {
 }
 
 // CallerNotice is [Facts.Notice] for the caller's device. It computes the state itself.
-func (f *Facts) CallerNotice(now Time) invitation.Notice {
+func (f *Facts) CallerNotice(now Time) protocol.Notice {
 	return f.Notice(f.State(), invitation.Caller, "", now)
 }
 
 // RecipientNotice is [Facts.Notice] for a device of the callee. It computes the state itself.
-func (f *Facts) RecipientNotice(d invitation.Device, now Time) invitation.Notice {
+func (f *Facts) RecipientNotice(d invitation.Device, now Time) protocol.Notice {
 	return f.Notice(f.State(), invitation.Callee, d, now)
 }

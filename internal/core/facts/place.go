@@ -6,11 +6,12 @@ import (
 	"strings"
 	"unique"
 
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // Time is a point on the clock of the node that runs the machine.
-type Time = invitation.Time
+type Time = mono.Time
 
 // Device is a device of a user. The zero value is none.
 type Device struct {

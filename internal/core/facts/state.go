@@ -1,10 +1,13 @@
 package facts
 
-import "github.com/ringfleet/ringfleet/invitation"
+import (
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/invitation"
+)
 
 // State is derived from [Facts].
 type State struct {
-	Stage    invitation.Stage
+	Stage    protocol.Stage
 	Answerer invitation.Device  // the recipient whose accept or refuse has won; none before Accepting
 	Outcome  invitation.Outcome // when Ended
 	Reason   invitation.Reason  // when Ended, the finer explanation of the outcome
@@ -17,7 +20,7 @@ type State struct {
 func (f *Facts) State() State {
 	d := &f.Decision
 	if f.Confirmed != "" {
-		s, end := State{Stage: invitation.Ended, Answerer: f.Confirmed, Final: true}, f.Recipient(f.Confirmed).End
+		s, end := State{Stage: protocol.Ended, Answerer: f.Confirmed, Final: true}, f.Recipient(f.Confirmed).End
 		switch {
 		case end == invitation.RemoteAccepted:
 			s.Outcome = invitation.Accepted
@@ -30,25 +33,25 @@ func (f *Facts) State() State {
 		case end != invitation.RemoteIdle:
 			s.Outcome, s.Reason = invitation.Unconfirmed, invitation.AcceptNotConfirmed
 		default:
-			return State{Stage: invitation.Confirmed, Answerer: f.Confirmed}
+			return State{Stage: protocol.Confirmed, Answerer: f.Confirmed}
 		}
 		return s
 	}
 	switch {
 	case d.Outcome != invitation.NoOutcome:
-		return State{Stage: invitation.Ended, Answerer: d.Answerer, Outcome: d.Outcome, Reason: d.Reason}
+		return State{Stage: protocol.Ended, Answerer: d.Answerer, Outcome: d.Outcome, Reason: d.Reason}
 	case d.Answerer != "":
-		return State{Stage: invitation.Accepting, Answerer: d.Answerer, Deadline: f.Deadlines[invitation.Accepting]}
-	case f.Deadlines[invitation.Ringing] != 0: // the stage begins when a device has shown the invitation or its push
-		return State{Stage: invitation.Ringing, Deadline: f.Deadlines[invitation.Ringing]}
+		return State{Stage: protocol.Accepting, Answerer: d.Answerer, Deadline: f.Deadlines[protocol.Accepting]}
+	case f.Deadlines[protocol.Ringing] != 0: // the stage begins when a device has shown the invitation or its push
+		return State{Stage: protocol.Ringing, Deadline: f.Deadlines[protocol.Ringing]}
 	}
-	return State{Stage: invitation.Offering, Deadline: f.Deadlines[invitation.Offering]}
+	return State{Stage: protocol.Offering, Deadline: f.Deadlines[protocol.Offering]}
 }
 
 // View returns the state in the form that events and the API use. It has the states of both sides (docs/spec.md §3 and
 // §5).
-func (s *State) View() invitation.View {
-	return invitation.View{Stage: s.Stage, Chosen: s.Answerer, Outcome: s.Outcome, Reason: s.Reason, Deadline: s.Deadline}
+func (s *State) View() protocol.View {
+	return protocol.View{Stage: s.Stage, Chosen: s.Answerer, Outcome: s.Outcome, Reason: s.Reason, Deadline: s.Deadline}
 }
 
 // outcomes are the outcomes by reason.

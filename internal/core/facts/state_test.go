@@ -3,13 +3,14 @@ package facts
 import (
 	"testing"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // TestState checks the table of docs/contributors/adr/0015-homes.md, line by line. Each case also has the facts of all
 // later lines, to show that the first line that applies wins.
 func TestState(t *testing.T) {
-	accepts := Recipient{Name: phone, Seen: true, Reply: invitation.Accept}
+	accepts := Recipient{Name: phone, Seen: true, Reply: protocol.Accept}
 	ends := func(s invitation.RemoteState) Recipient {
 		r := accepts
 		r.End = s
@@ -17,9 +18,9 @@ func TestState(t *testing.T) {
 	}
 	offered := Facts{Deadlines: [timedStages]Time{30, 0, 0}}
 	ringing := offered
-	ringing.Deadlines[invitation.Ringing] = 60
+	ringing.Deadlines[protocol.Ringing] = 60
 	accepting := ringing
-	accepting.Deadlines[invitation.Accepting], accepting.Decision = 15, Decision{Answerer: phone}
+	accepting.Deadlines[protocol.Accepting], accepting.Decision = 15, Decision{Answerer: phone}
 	accepting.Set(accepts)
 	expired := accepting
 	expired.Decision = Decision{Answerer: phone, Outcome: invitation.Unconfirmed, Reason: invitation.CallerOffline}
@@ -38,19 +39,19 @@ func TestState(t *testing.T) {
 		{
 			"confirmed, and the device has reported accepted",
 			with(confirmed, func(f *Facts) { f.Set(ends(invitation.RemoteAccepted)) }),
-			State{Stage: invitation.Ended, Answerer: phone, Outcome: invitation.Accepted, Final: true},
+			State{Stage: protocol.Ended, Answerer: phone, Outcome: invitation.Accepted, Final: true},
 		},
 		{
 			"confirmed, and the caller's device has reported accepted",
 			with(confirmed, func(f *Facts) { f.CallerEnd = invitation.LocalAcceptedByRemote }),
-			State{Stage: invitation.Confirmed, Answerer: phone},
+			State{Stage: protocol.Confirmed, Answerer: phone},
 		},
 		{
 			"confirmed, and only the caller's device has reported accepted within the grace", with(confirmed, func(f *Facts) {
 				f.CallerEnd, f.Decision.GaveUp = invitation.LocalAcceptedByRemote, true
 			}),
 			State{
-				Stage: invitation.Ended, Answerer: phone, Outcome: invitation.Forgotten, Reason: invitation.OutcomeForgotten,
+				Stage: protocol.Ended, Answerer: phone, Outcome: invitation.Forgotten, Reason: invitation.OutcomeForgotten,
 				Final: true,
 			},
 		},
@@ -61,14 +62,14 @@ func TestState(t *testing.T) {
 				f.Set(ends(invitation.RemoteFailure))
 			}),
 			State{
-				Stage: invitation.Ended, Answerer: phone, Outcome: invitation.Lost, Reason: invitation.CalleeLost, Final: true,
+				Stage: protocol.Ended, Answerer: phone, Outcome: invitation.Lost, Reason: invitation.CalleeLost, Final: true,
 			},
 		},
 		{
 			"confirmed, and the device has reported another end, as was decided",
 			with(confirmed, func(f *Facts) { f.Set(ends(invitation.RemoteFailure)) }),
 			State{
-				Stage: invitation.Ended, Answerer: phone, Outcome: invitation.Unconfirmed, Reason: invitation.CallerOffline,
+				Stage: protocol.Ended, Answerer: phone, Outcome: invitation.Unconfirmed, Reason: invitation.CallerOffline,
 				Final: true,
 			},
 		},
@@ -78,27 +79,27 @@ func TestState(t *testing.T) {
 				f.Set(ends(invitation.RemoteFailure))
 			}),
 			State{
-				Stage: invitation.Ended, Answerer: phone, Outcome: invitation.Unconfirmed, Reason: invitation.AcceptNotConfirmed,
+				Stage: protocol.Ended, Answerer: phone, Outcome: invitation.Unconfirmed, Reason: invitation.AcceptNotConfirmed,
 				Final: true,
 			},
 		},
 		{
 			"confirmed", confirmed,
-			State{Stage: invitation.Confirmed, Answerer: phone},
+			State{Stage: protocol.Confirmed, Answerer: phone},
 		},
 		{
 			"confirmed one of two that accept", with(confirmed, func(f *Facts) {
-				f.Set(Recipient{Name: desk, Seen: true, Reply: invitation.Accept, End: invitation.RemoteCanceled})
+				f.Set(Recipient{Name: desk, Seen: true, Reply: protocol.Accept, End: invitation.RemoteCanceled})
 			}),
-			State{Stage: invitation.Confirmed, Answerer: phone},
+			State{Stage: protocol.Confirmed, Answerer: phone},
 		},
 		{
 			"an outcome was decided", expired,
-			State{Stage: invitation.Ended, Answerer: phone, Outcome: invitation.Unconfirmed, Reason: invitation.CallerOffline},
+			State{Stage: protocol.Ended, Answerer: phone, Outcome: invitation.Unconfirmed, Reason: invitation.CallerOffline},
 		},
-		{"an accept counts", accepting, State{Stage: invitation.Accepting, Answerer: phone, Deadline: 15}},
-		{"a device has seen it", ringing, State{Stage: invitation.Ringing, Deadline: 60}},
-		{"it was sent", offered, State{Stage: invitation.Offering, Deadline: 30}},
+		{"an accept counts", accepting, State{Stage: protocol.Accepting, Answerer: phone, Deadline: 15}},
+		{"a device has seen it", ringing, State{Stage: protocol.Ringing, Deadline: 60}},
+		{"it was sent", offered, State{Stage: protocol.Offering, Deadline: 30}},
 		{"nothing is known", Facts{}, State{}},
 	} {
 		if got := c.facts.State(); got != c.want {
@@ -115,7 +116,7 @@ func TestRecipientNotice(t *testing.T) {
 	confirmed := ringing
 	confirmed.Confirmed = desk
 	restarted := confirmed
-	confirmed.Set(Recipient{Name: desk, Seen: true, Reply: invitation.Accept})
+	confirmed.Set(Recipient{Name: desk, Seen: true, Reply: protocol.Accept})
 	for _, c := range []struct {
 		what        string
 		facts       Facts

@@ -1,6 +1,8 @@
 package home
 
-import "github.com/ringfleet/ringfleet/invitation"
+import (
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+)
 
 // Acknowledge records that a device of the callee shows the invitation without a connection, because a push has woken
 // it. The effect is the same as for the first report "seen": the stage Ringing begins. After that, and after the
@@ -11,8 +13,8 @@ func (v *Invitation) Acknowledge(s *Step) {
 	f := &v.facts
 	switch {
 	case f.Invite == nil || !v.admitted || v.uncounted():
-	case v.state.Stage == invitation.Offering && s.Now < v.state.Deadline:
-		f.Deadlines[invitation.Ringing] = s.Now.Add(f.Invite.Timers.Expire)
+	case v.state.Stage == protocol.Offering && s.Now < v.state.Deadline:
+		f.Deadlines[protocol.Ringing] = s.Now.Add(f.Invite.Timers.Expire)
 		v.rangByPush = v.sentHere
 		if v.reached(s) { // the home of a suspended device must learn the new deadline before the old one has passed
 			v.retry.at = s.Now

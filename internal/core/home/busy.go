@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -75,6 +76,6 @@ func (c *incoming) notifyRefused(s *Step) {
 	n := c.facts.Notice(c.state, invitation.Callee, name, s.Now)
 	if n.Reason == invitation.CalleeBusy {
 		n.Settled = true
-		s.toDevice(c.home.connection(), &invitation.Down{Notice: &n})
+		s.toDevice(c.home.connection(), &protocol.Down{Notice: &n})
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -24,25 +25,25 @@ func (v *Invitation) report(w *invitation.Word) {
 // request handles a request of the device's user.
 func (v *Invitation) request(s *Step, m *ToInvitation) {
 	switch call := m.FromDevice.Call; call.Request {
-	case invitation.Send:
+	case protocol.Send:
 		v.requestSend(s, m)
-	case invitation.Cancel:
+	case protocol.Cancel:
 		v.requestCancel(s, call)
-	case invitation.Query:
+	case protocol.Query:
 		if v.facts.Invite == nil { // the query is answered once the device has repeated its send
 			v.exchange.addPending(call)
 			return
 		}
 		v.answerWithNotice(s, call, invitation.OK)
 	default:
-		answerNow(s, v.caller.Conn, call, invitation.Answer{Error: invitation.NotFound})
+		answerNow(s, v.caller.Conn, call, protocol.Answer{Error: invitation.NotFound})
 	}
 }
 
 // requestSend handles the first send, or a repetition, which must have the same terms. show answers it.
 func (v *Invitation) requestSend(s *Step, m *ToInvitation) {
 	call := m.FromDevice.Call
-	terms := invitation.Terms{Callee: call.Callee, Content: call.Content, ChannelID: call.ChannelID}
+	terms := protocol.Terms{Callee: call.Callee, Content: call.Content, ChannelID: call.ChannelID}
 	switch {
 	case v.facts.Invite == nil:
 		v.send(s.Now, call, cmp.Or(call.Profile.Clean(), m.profile.OrZero()))
@@ -51,16 +52,16 @@ func (v *Invitation) requestSend(s *Step, m *ToInvitation) {
 			v.config = m.config
 		}
 	case !terms.Repeats(v.facts.Invite):
-		answerNow(s, v.caller.Conn, call, invitation.Answer{Error: invitation.AlreadySent})
+		answerNow(s, v.caller.Conn, call, protocol.Answer{Error: invitation.AlreadySent})
 		return
 	}
 	v.exchange.addPending(call)
 }
 
 // requestCancel records a cancel. decide finds out whether it is in time, and show answers it.
-func (v *Invitation) requestCancel(s *Step, call *invitation.Call) {
+func (v *Invitation) requestCancel(s *Step, call *protocol.Call) {
 	f := &v.facts
-	if f.Cancel == invitation.NoReason && v.state.Stage < invitation.Ended {
+	if f.Cancel == invitation.NoReason && v.state.Stage < protocol.Ended {
 		f.Cancel = invitation.CallerCanceled
 		if call.Elsewhere {
 			f.Cancel = invitation.AnsweredElsewhere
@@ -75,15 +76,15 @@ func (v *Invitation) requestCancel(s *Step, call *invitation.Call) {
 }
 
 // answerWithNotice answers a request at once, with the current state.
-func (v *Invitation) answerWithNotice(s *Step, call *invitation.Call, err invitation.CallError) {
+func (v *Invitation) answerWithNotice(s *Step, call *protocol.Call, err invitation.CallError) {
 	n := v.notice(s.Now)
-	answerNow(s, v.caller.Conn, call, invitation.Answer{ID: v.id, Error: err, Notice: &n})
+	answerNow(s, v.caller.Conn, call, protocol.Answer{ID: v.id, Error: err, Notice: &n})
 }
 
 // send initializes the invitation from the device's send.
-func (v *Invitation) send(now Time, call *invitation.Call, profile invitation.Profile) {
+func (v *Invitation) send(now Time, call *protocol.Call, profile invitation.Profile) {
 	f := &v.facts
-	f.Invite = &invitation.Terms{
+	f.Invite = &protocol.Terms{
 		ID:             v.id,
 		Caller:         v.caller.Device.User,
 		Device:         v.caller.Device.Name,
@@ -99,7 +100,7 @@ func (v *Invitation) send(now Time, call *invitation.Call, profile invitation.Pr
 		Profile:        profile,
 		Adds:           call.Adds,
 	}
-	f.Deadlines[invitation.Offering] = now.Add(f.Invite.Timers.NoResponse)
+	f.Deadlines[protocol.Offering] = now.Add(f.Invite.Timers.NoResponse)
 	v.begun = now
 	v.retry = retry{}
 	v.sentHere = call.Resumed == nil && len(f.Recipients) == 0
@@ -108,7 +109,7 @@ func (v *Invitation) send(now Time, call *invitation.Call, profile invitation.Pr
 	case skipRecovery:
 		f.Cancel = invitation.CallerGone
 	case call.Resumed == nil: // the device sends it as new, but the callee's side already knows it
-		v.resume(now, &invitation.Resumed{})
+		v.resume(now, &protocol.Resumed{})
 	default:
 		v.resume(now, call.Resumed)
 	}
@@ -116,7 +117,7 @@ func (v *Invitation) send(now Time, call *invitation.Call, profile invitation.Pr
 
 // resume continues an invitation that the device first sent to another node, from the state r that the device reports.
 // The invitation asks the recipients' homes for their facts before it decides anything.
-func (v *Invitation) resume(now Time, r *invitation.Resumed) {
+func (v *Invitation) resume(now Time, r *protocol.Resumed) {
 	f, t := &v.facts, &v.facts.Invite.Timers
 	v.callee = callee{unconfirmed: true}
 	v.askUntil = now.Add(askTime)
@@ -126,13 +127,13 @@ func (v *Invitation) resume(now Time, r *invitation.Resumed) {
 	switch {
 	case r.Remaining == 0:
 	case r.Local == invitation.LocalSentToRemote:
-		f.Deadlines[invitation.Offering] = now.Add(min(r.Remaining, t.NoResponse))
+		f.Deadlines[protocol.Offering] = now.Add(min(r.Remaining, t.NoResponse))
 	case r.Local == invitation.LocalReceivedByRemote:
-		f.Deadlines[invitation.Ringing] = now.Add(min(r.Remaining, t.Expire))
+		f.Deadlines[protocol.Ringing] = now.Add(min(r.Remaining, t.Expire))
 		v.writeClaims().rang = true
 	}
 	if r.Local != invitation.LocalReceivedByRemote {
-		v.askUntil = min(v.askUntil, max(f.Deadlines[invitation.Offering], now.Add(leastAskTime)))
+		v.askUntil = min(v.askUntil, max(f.Deadlines[protocol.Offering], now.Add(leastAskTime)))
 	}
 }
 
@@ -145,7 +146,7 @@ func (v *Invitation) connection() uint64 {
 }
 
 // notice returns the current state for the device.
-func (v *Invitation) notice(now Time) invitation.Notice {
+func (v *Invitation) notice(now Time) protocol.Notice {
 	n := v.facts.Notice(v.state, invitation.Caller, "", now)
 	n.Settled = v.settled
 	n.CalleeOffline = n.Local == invitation.LocalSentToRemote && v.calleeOffline()
@@ -168,7 +169,7 @@ func (v *Invitation) notice(now Time) invitation.Notice {
 
 // keepSentOutcome makes a notice repeat the outcome that the device has taken on this connection. Late facts can still
 // change the state of an ended invitation, but a device keeps its first outcome.
-func (v *Invitation) keepSentOutcome(n *invitation.Notice) {
+func (v *Invitation) keepSentOutcome(n *protocol.Notice) {
 	sent := &v.exchange.last
 	if !sent.local.Terminal() || sent.local == n.Local {
 		return
@@ -198,19 +199,19 @@ func (v *Invitation) show(s *Step) {
 		return
 	}
 	n := v.notice(s.Now)
-	if v.state.Stage == invitation.Accepting && v.readClaims().confirmed == "" {
+	if v.state.Stage == protocol.Accepting && v.readClaims().confirmed == "" {
 		v.exchange.askedConfirm = true
 	}
-	v.exchange.answer(s, conn, &n, func(request invitation.Request) (invitation.CallError, bool) {
+	v.exchange.answer(s, conn, &n, func(request protocol.Request) (invitation.CallError, bool) {
 		switch {
-		case request == invitation.Send:
+		case request == protocol.Send:
 			return invitation.OK, v.admitted
-		case request == invitation.Query:
+		case request == protocol.Query:
 			return invitation.OK, true
 		case n.Local == invitation.LocalCanceled: // the request is a cancel, and it was in time
 			return invitation.OK, true
 		}
-		return invitation.AlreadyEnd, v.state.Stage >= invitation.Confirmed
+		return invitation.AlreadyEnd, v.state.Stage >= protocol.Confirmed
 	})
 	if v.admitted { // the device learns the invitation's id from the answer to its send
 		v.exchange.show(s, conn, &n)
@@ -231,20 +232,20 @@ func (v *Invitation) canAnswerSend(now Time) bool {
 func (v *Invitation) awaitInvite(s *Step) {
 	conn := v.connection()
 	ended := v.facts.CallerEnd != invitation.LocalIdle
-	n := invitation.ForgottenNotice(v.id, invitation.Caller)
+	n := protocol.ForgottenNotice(v.id, invitation.Caller)
 	v.closed = v.begun.Add(v.config.Timers.Grace) <= s.Now
-	v.exchange.answer(s, conn, &n, func(invitation.Request) (invitation.CallError, bool) {
+	v.exchange.answer(s, conn, &n, func(protocol.Request) (invitation.CallError, bool) {
 		return invitation.AlreadyEnd, ended || v.closed
 	})
 	if v.closed {
-		s.toDevice(conn, &invitation.Down{Notice: &n})
+		s.toDevice(conn, &protocol.Down{Notice: &n})
 		return
 	}
 	if ended {
 		v.retry = retry{}
 	} else if v.retry.at <= s.Now {
 		v.retry.at = s.Now.Add(time.Second)
-		s.toDevice(conn, &invitation.Down{Retell: &invitation.Retell{ID: v.id, Side: invitation.Caller}})
+		s.toDevice(conn, &protocol.Down{Retell: &protocol.Retell{ID: v.id, Side: invitation.Caller}})
 	}
 }
 
@@ -254,7 +255,7 @@ func (v *Invitation) rejectSend(s *Step) {
 		if !r.pending {
 			continue
 		}
-		s.toDevice(v.connection(), &invitation.Down{Answer: &invitation.Answer{
+		s.toDevice(v.connection(), &protocol.Down{Answer: &protocol.Answer{
 			Request: r.kind, RequestID: r.id, ID: v.id,
 			Error: invitation.LimitExceeded, Refusal: &invitation.Refusal{Cause: invitation.IncomingLimit},
 		}})

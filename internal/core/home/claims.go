@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -66,7 +67,7 @@ func (v *Invitation) confirm(name invitation.Device) {
 func (v *Invitation) hasAccepted(name invitation.Device) bool {
 	r, d := v.facts.Recipient(name), &v.facts.Decision
 	acceptWon := d.Answerer == name && d.Outcome != invitation.Refused
-	return r.Reply == invitation.Accept || r.End == invitation.RemoteAccepted || acceptWon
+	return r.Reply == protocol.Accept || r.End == invitation.RemoteAccepted || acceptWon
 }
 
 // checkClaims turns the claims that the callee's side supports into facts, and does what is due for the others.
@@ -166,15 +167,15 @@ func (v *Invitation) uncounted() bool { return v.readClaims().senders != nil }
 func (v *Invitation) supportedFacts() facts.Facts {
 	f := v.facts
 	if v.readClaims().rang {
-		f.Deadlines[invitation.Offering] = f.Deadlines[invitation.Ringing]
-		f.Deadlines[invitation.Ringing] = 0
+		f.Deadlines[protocol.Offering] = f.Deadlines[protocol.Ringing]
+		f.Deadlines[protocol.Ringing] = 0
 	}
 	return f
 }
 
 // supportedState returns the state that follows from supportedFacts.
 func (v *Invitation) supportedState() facts.State {
-	if !v.readClaims().rang || v.state.Stage > invitation.Ringing {
+	if !v.readClaims().rang || v.state.Stage > protocol.Ringing {
 		return v.state
 	}
 	f := v.supportedFacts()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -23,12 +24,12 @@ func (v *Invitation) decide(s *Step) bool {
 	f := &v.facts
 	v.updateWait(s)
 	v.heldUntil = 0
-	if v.state.Stage == invitation.Ended || v.asking() {
+	if v.state.Stage == protocol.Ended || v.asking() {
 		return false
 	}
 	var d facts.Decision
 	due := false
-	if v.state.Stage < invitation.Confirmed {
+	if v.state.Stage < protocol.Confirmed {
 		d, due = v.cause()
 	}
 	// A node that was paused may learn of a later login only after the deadline. That login has canceled nothing.
@@ -76,7 +77,7 @@ func (v *Invitation) decide(s *Step) bool {
 func (v *Invitation) awaitsCaller(s *Step, d facts.Decision) bool {
 	f := &v.facts
 	timedOut := d.Reason == invitation.CallerGone && f.CallerEnd == invitation.LocalIdle && f.Cancel == invitation.NoReason
-	if timedOut && f.Caller.Lost && v.state.Stage == invitation.Ringing {
+	if timedOut && f.Caller.Lost && v.state.Stage == protocol.Ringing {
 		v.heldUntil = s.awaitCallerUntil(v.state.Deadline, f)
 	}
 	return v.heldUntil != 0
@@ -106,7 +107,7 @@ func (v *Invitation) holdUntil(s *Step) (until Time) {
 // reports whether it did. That end needs no decision, but must wait like one: another node may have ended the
 // invitation, and the report may come from a restarted app whose earlier program had reported "accepted".
 func (v *Invitation) holdFailure(s *Step) bool {
-	fails := v.state.Stage == invitation.Ended && v.state.Outcome != invitation.Accepted
+	fails := v.state.Stage == protocol.Ended && v.state.Outcome != invitation.Accepted
 	if !fails || v.facts.Confirmed == "" || v.endedAt != 0 {
 		return false
 	}
@@ -118,7 +119,7 @@ func (v *Invitation) holdFailure(s *Step) bool {
 	default:
 		return false
 	}
-	v.state = facts.State{Stage: invitation.Confirmed, Answerer: v.facts.Confirmed}
+	v.state = facts.State{Stage: protocol.Confirmed, Answerer: v.facts.Confirmed}
 	return true
 }
 
@@ -165,12 +166,12 @@ func (v *Invitation) cause() (facts.Decision, bool) {
 
 // accepts reports whether a device has accepted, and has reported no other outcome since.
 func accepts(r facts.Recipient) bool {
-	return r.Reply == invitation.Accept && (r.End == invitation.RemoteIdle || r.End == invitation.RemoteAccepted)
+	return r.Reply == protocol.Accept && (r.End == invitation.RemoteIdle || r.End == invitation.RemoteAccepted)
 }
 
 // refuses reports whether a device has refused and has reported no other outcome since, or whether its user is busy.
 func refuses(r facts.Recipient) bool {
-	refused := r.Reply == invitation.Refuse && (r.End == invitation.RemoteIdle || r.End == invitation.RemoteRefused)
+	refused := r.Reply == protocol.Refuse && (r.End == invitation.RemoteIdle || r.End == invitation.RemoteRefused)
 	return refused || r.HomeReason == invitation.CalleeBusy
 }
 
@@ -221,7 +222,7 @@ func (v *Invitation) reportedEnd() (facts.Decision, bool) {
 			why = min(why, r.HomeReason)
 		case r.End == invitation.RemoteCanceled:
 			why = min(why, cmp.Or(v.facts.Cancel, invitation.CallerGone))
-		case r.End == invitation.RemoteFailure && r.Reply == invitation.Accept:
+		case r.End == invitation.RemoteFailure && r.Reply == protocol.Accept:
 			why = min(why, invitation.AcceptNotConfirmed)
 		case r.End == invitation.RemoteFailure:
 			why = min(why, invitation.Expired)
@@ -261,7 +262,7 @@ func (v *Invitation) full() bool {
 // updateWait updates the start time of the wait for the confirmed device's report. The wait starts again when that
 // device connects, disconnects or logs out.
 func (v *Invitation) updateWait(s *Step) {
-	if v.state.Stage != invitation.Confirmed {
+	if v.state.Stage != protocol.Confirmed {
 		v.wait = wait{}
 		v.awaitedAway = false
 		return
@@ -281,20 +282,20 @@ func (v *Invitation) expiry() (Time, facts.Decision) {
 	grace := f.Invite.Timers.Grace
 	why := invitation.NoResponse
 	switch v.state.Stage {
-	case invitation.Offering:
+	case protocol.Offering:
 		if v.calleeOffline() {
 			why = invitation.CalleeOffline
 		}
-	case invitation.Ringing:
+	case protocol.Ringing:
 		why = invitation.Expired
-	case invitation.Accepting:
+	case protocol.Accepting:
 		why = invitation.AcceptNotConfirmed
 		if v.facts.Caller.Lost {
 			why = invitation.CallerOffline
 		}
-	case invitation.Confirmed:
+	case protocol.Confirmed:
 		return v.wait.since.Add(grace), facts.Decision{Answerer: f.Confirmed, GaveUp: true}
-	case invitation.Ended:
+	case protocol.Ended:
 		return 0, facts.Decision{}
 	}
 	at := v.state.Deadline

@@ -15,9 +15,9 @@
 //
 // # Words
 //
-//	request    what a user asks for: send, cancel, accept, refuse or query ([invitation.Call])
+//	request    what a user asks for: send, cancel, accept, refuse or query ([protocol.Call])
 //	report     what a device says by itself: seen, confirmed or done ([invitation.Word])
-//	notice     a view: the state of an invitation, as it is sent to one device ([invitation.Notice])
+//	notice     a view: the state of an invitation, as it is sent to one device ([protocol.Notice])
 //	recipient  a device of the callee
 //	place      a location: the node of a device, with the epoch that orders its logins and connections ([facts.Place])
 //	grace      how long others wait for a device that is disconnected
@@ -38,7 +38,7 @@
 //     asks Alice's device to confirm. Bob's device has no answer yet.
 //  4. Confirm. Alice's device reports "confirmed", unless Alice has asked it to cancel. Invitation.confirm records the
 //     fact Confirmed, and Invitation.informHome sends it to Bob's home. The stage is Confirmed.
-//  5. Accepted. [invitation.View.Remote] maps that stage to ACCEPTED, so incoming.show now answers the accept and tells
+//  5. Accepted. [protocol.View.Remote] maps that stage to ACCEPTED, so incoming.show now answers the accept and tells
 //     Bob's device "accepted". The device reports "done", and incoming.inform passes that on. The stage is Ended, and
 //     Invitation.show tells Alice's device "accepted".
 //  6. Settle. Alice's device reports "done", so Invitation.allReported is true. The invitation tells both sides that it
@@ -50,7 +50,7 @@
 // report of Bob's device, because that device may have failed before the confirm arrived.
 //
 // No single check makes Bob wait. Invitation.confirm records the fact Confirmed, and [facts.Facts.State] returns the
-// stage Confirmed or the outcome Accepted only with that fact. [invitation.View.Remote] maps only that stage and that
+// stage Confirmed or the outcome Accepted only with that fact. [protocol.View.Remote] maps only that stage and that
 // outcome to ACCEPTED, and incoming.show sends the result to Bob's device.
 //
 // # A recovery

@@ -3,6 +3,7 @@ package home
 import (
 	"slices"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -25,7 +26,7 @@ type exchange struct {
 // requestSlot is a request that is not answered at once. The zero value is a free slot.
 type requestSlot struct {
 	id       uint64 // 0 marks a request of the API
-	kind     invitation.Request
+	kind     protocol.Request
 	pending  bool // it waits for an answer
 	answered bool // it was answered before, so if it is pending, the device has repeated it
 }
@@ -45,7 +46,7 @@ type digest struct {
 	confirm       invitation.Device
 }
 
-func digestOf(n *invitation.Notice) digest {
+func digestOf(n *protocol.Notice) digest {
 	return digest{
 		valid:         true,
 		local:         n.Local,
@@ -65,9 +66,9 @@ func digestOf(n *invitation.Notice) digest {
 func (e *exchange) notified() bool { return e.last.valid }
 
 // addPending adds a request that is answered later.
-func (e *exchange) addPending(c *invitation.Call) {
+func (e *exchange) addPending(c *protocol.Call) {
 	i := slices.IndexFunc(e.requests[:], func(r requestSlot) bool {
-		return r.kind == c.Request || r.kind == invitation.NoRequest
+		return r.kind == c.Request || r.kind == protocol.NoRequest
 	})
 	r := &e.requests[i]
 	*r = requestSlot{id: c.RequestID, kind: c.Request, pending: true, answered: r.answered && r.id == c.RequestID}
@@ -75,7 +76,7 @@ func (e *exchange) addPending(c *invitation.Call) {
 
 // noteAnswered is for a request that is answered at once. If the same request is pending, it gets no second answer,
 // which the device would ignore.
-func (e *exchange) noteAnswered(c *invitation.Call) {
+func (e *exchange) noteAnswered(c *protocol.Call) {
 	for i := range e.requests {
 		if r := &e.requests[i]; r.kind == c.Request && r.id == c.RequestID {
 			r.pending, r.answered = false, true
@@ -84,14 +85,14 @@ func (e *exchange) noteAnswered(c *invitation.Call) {
 }
 
 // isRepeat reports whether a request repeats the one that took effect.
-func (e *exchange) isRepeat(c *invitation.Call) bool {
+func (e *exchange) isRepeat(c *protocol.Call) bool {
 	return e.firstID == 0 || e.firstID == c.RequestID
 }
 
 // answer calls judge for each pending request. If judge returns true, the request is answered with the error that judge
 // returns.
 func (e *exchange) answer(
-	s *Step, conn uint64, n *invitation.Notice, judge func(invitation.Request) (invitation.CallError, bool),
+	s *Step, conn uint64, n *protocol.Notice, judge func(protocol.Request) (invitation.CallError, bool),
 ) {
 	for i := range e.requests {
 		r := &e.requests[i]
@@ -102,10 +103,10 @@ func (e *exchange) answer(
 		if !judged {
 			continue
 		}
-		s.answer(conn, &invitation.Answer{Request: r.kind, RequestID: r.id, Error: err, ID: n.ID}, n)
+		s.answer(conn, &protocol.Answer{Request: r.kind, RequestID: r.id, Error: err, ID: n.ID}, n)
 		// A device ignores a second answer, and the answer to a request of the API. A client may give the answer to a query
 		// to the app without applying it. In these cases the device still needs the notice.
-		if r.id != 0 && !r.answered && r.kind != invitation.Query {
+		if r.id != 0 && !r.answered && r.kind != protocol.Query {
 			e.last = digestOf(n)
 		}
 		r.pending, r.answered = false, true
@@ -113,7 +114,7 @@ func (e *exchange) answer(
 }
 
 // show sends a notice if more than the remaining time has changed.
-func (e *exchange) show(s *Step, conn uint64, n *invitation.Notice) {
+func (e *exchange) show(s *Step, conn uint64, n *protocol.Notice) {
 	if now := digestOf(n); now != e.last {
 		e.last = now
 		s.notify(conn, n)
@@ -122,8 +123,8 @@ func (e *exchange) show(s *Step, conn uint64, n *invitation.Notice) {
 
 // answerNow answers a request at once, with or without an error. It sets the fields of the answer `a` that identify the
 // request.
-func answerNow(s *Step, conn uint64, c *invitation.Call, a invitation.Answer) {
+func answerNow(s *Step, conn uint64, c *protocol.Call, a protocol.Answer) {
 	a.Request = c.Request
 	a.RequestID = c.RequestID
-	s.toDevice(conn, &invitation.Down{Answer: &a})
+	s.toDevice(conn, &protocol.Down{Answer: &a})
 }

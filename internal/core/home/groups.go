@@ -2,6 +2,7 @@ package home
 
 import (
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -11,8 +12,8 @@ import (
 // KnowsGroups reports whether the device's app can be in a call with more than two users.
 func (h *Home) KnowsGroups() bool { return h.groups }
 
-func (h *Home) welcome() *invitation.Welcome {
-	w := &invitation.Welcome{Stamp: h.place.Number}
+func (h *Home) welcome() *protocol.Welcome {
+	w := &protocol.Welcome{Stamp: h.place.Number}
 	if h.groups {
 		w.MaxMembers = invitation.MaxMembers
 	}
@@ -22,7 +23,7 @@ func (h *Home) welcome() *invitation.Welcome {
 // Addition returns the terms of an invitation to the device that leads into a group call, or nil if this home has no
 // such invitation. confirmed is set if the caller has confirmed the accept of this device, and no other
 // outcome was sent on this connection.
-func (h *Home) Addition(id invitation.ID) (terms *invitation.Terms, confirmed bool) {
+func (h *Home) Addition(id invitation.ID) (terms *protocol.Terms, confirmed bool) {
 	if kept := h.unopenedTerms(id); kept != nil {
 		return kept, true
 	}
@@ -66,13 +67,13 @@ func (c *incoming) refusesGroup() bool {
 	}
 	h := c.home
 	reply, only := c.recipient().Reply, h.config.Policy == session.Single && !h.agent() && h.connection() != 0
-	return reply == invitation.Accept || only && c.unseen()
+	return reply == protocol.Accept || only && c.unseen()
 }
 
 func (c *incoming) refuseGroup() {
 	if c.refusesGroup() {
 		r := c.recipient()
-		r.Reply, r.Response = invitation.Refuse, string(invitation.GroupsUnsupported)
+		r.Reply, r.Response = protocol.Refuse, string(invitation.GroupsUnsupported)
 		c.facts.Set(r)
 	}
 }
@@ -82,7 +83,7 @@ func (c *incoming) skipsGroup() bool {
 	if !c.cannotJoin() || c.home.agent() {
 		return false
 	}
-	return c.unseen() && !c.unreported && c.recipient().Reply == invitation.NoRequest
+	return c.unseen() && !c.unreported && c.recipient().Reply == protocol.NoRequest
 }
 
 // skipGroup records that the device will not show the invitation, so that no push makes it ring. The invitation does not

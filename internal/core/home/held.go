@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -25,7 +27,7 @@ const (
 
 // heldRequest is a request about an invitation that may still arrive.
 type heldRequest struct {
-	call  invitation.Call
+	call  protocol.Call
 	until Time
 }
 
@@ -50,13 +52,13 @@ func (h *Home) arrivalEnd(id invitation.ID) Time {
 }
 
 // mustHold reports whether a request is about an incoming invitation that the home does not know yet.
-func (h *Home) mustHold(now Time, call *invitation.Call) bool {
-	byCallee := isReply(call.Request) || call.Request == invitation.Query
+func (h *Home) mustHold(now Time, call *protocol.Call) bool {
+	byCallee := isReply(call.Request) || call.Request == protocol.Query
 	return byCallee && !h.agent() && now < h.arrivalEnd(call.ID) && !h.knows(call.ID)
 }
 
 // hold keeps a request for releaseHeld.
-func (h *Home) hold(s *Step, call *invitation.Call) {
+func (h *Home) hold(s *Step, call *protocol.Call) {
 	l := h.writeLazy()
 	switch {
 	case slices.ContainsFunc(l.held, func(r heldRequest) bool { return r.call.RequestID == call.RequestID }):
@@ -68,8 +70,8 @@ func (h *Home) hold(s *Step, call *invitation.Call) {
 	}
 }
 
-func (h *Home) askToRepeat(s *Step, call *invitation.Call) {
-	answerNow(s, h.conn, call, invitation.Answer{Error: invitation.Unavailable, ID: call.ID, RetryAfter: heldRetryAfter})
+func (h *Home) askToRepeat(s *Step, call *protocol.Call) {
+	answerNow(s, h.conn, call, protocol.Answer{Error: invitation.Unavailable, ID: call.ID, RetryAfter: heldRetryAfter})
 }
 
 // releaseHeld handles the held requests that can be answered, in the order in which they arrived.
@@ -82,7 +84,7 @@ func (h *Home) releaseHeld(s *Step) {
 	for _, r := range held {
 		switch {
 		case !h.mustHold(s.Now, &r.call):
-			h.request(s, &invitation.Up{Call: &r.call})
+			h.request(s, &protocol.Up{Call: &r.call})
 			if h.hasClosed { // a closed copy would not answer the next request
 				h.dropClosed()
 			}
@@ -98,7 +100,7 @@ func (h *Home) releaseHeld(s *Step) {
 func (h *Home) heldDeadline() (at Time) {
 	held := h.readLazy().held
 	for i := range held {
-		at = invitation.Earliest(at, min(held[i].until, h.arrivalEnd(held[i].call.ID)))
+		at = mono.Earliest(at, min(held[i].until, h.arrivalEnd(held[i].call.ID)))
 	}
 	return at
 }

@@ -6,7 +6,9 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/session"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -93,12 +95,12 @@ func (h *Home) Connect(s *Step, wallClock, conn uint64, age time.Duration, login
 	opened := max(s.Now.Add(-age), 1)
 	outdated := login.Leaving && h.lastLogin(login) < h.epoch().login
 	if opened < h.connectedAt || outdated { // the device has a newer connection; if it still needs this one, it reconnects
-		s.toDevice(conn, &invitation.Down{Ending: &invitation.Ending{End: invitation.EndInternal}})
+		s.toDevice(conn, &protocol.Down{Ending: &protocol.Ending{End: invitation.EndInternal}})
 		return
 	}
 	if h.resumesEndedLogin(login) { // SDKs expect the end of a session after a Welcome
-		s.toDevice(conn, &invitation.Down{Welcome: &invitation.Welcome{Stamp: login.Stamp}})
-		s.toDevice(conn, &invitation.Down{Ending: &invitation.Ending{End: invitation.EndLoggedOut}})
+		s.toDevice(conn, &protocol.Down{Welcome: &protocol.Welcome{Stamp: login.Stamp}})
+		s.toDevice(conn, &protocol.Down{Ending: &protocol.Ending{End: invitation.EndLoggedOut}})
 		return
 	}
 	before := h.epoch().login
@@ -138,7 +140,7 @@ func (h *Home) Connect(s *Step, wallClock, conn uint64, age time.Duration, login
 	h.setBusy(s.Now, busy(s.Now, &login.Busy))
 	h.expectReports(s.Now, login)
 
-	s.toDevice(conn, &invitation.Down{Welcome: h.welcome()})
+	s.toDevice(conn, &protocol.Down{Welcome: h.welcome()})
 	for _, c := range h.incoming {
 		c.reconnect(away)
 	}
@@ -147,18 +149,18 @@ func (h *Home) Connect(s *Step, wallClock, conn uint64, age time.Duration, login
 	}
 	// The reports come before placeChanged, which assumes that the device knows only the invitations that it has reported.
 	for i := range login.Words {
-		h.report(s, &invitation.Up{Word: &login.Words[i]})
+		h.report(s, &protocol.Up{Word: &login.Words[i]})
 	}
 	h.placeChanged(s)
 }
 
 // endReplaced closes a connection after the same device, or another program with its name, has connected.
 func endReplaced(s *Step, conn uint64, sameLogin bool) {
-	e := invitation.Ending{End: invitation.EndReplaced}
+	e := protocol.Ending{End: invitation.EndReplaced}
 	if !sameLogin {
 		e.RetryAfter = replacedWait
 	}
-	s.toDevice(conn, &invitation.Down{Ending: &e})
+	s.toDevice(conn, &protocol.Down{Ending: &e})
 }
 
 // Disconnect handles the end of a connection.
@@ -223,7 +225,7 @@ func (h *Home) endConnection(s *Step) {
 	if h.needsDevice(s.Now) && s.Now < h.readLazy().logoutAt.Add(h.config.Timers.Grace) {
 		return
 	}
-	s.toDevice(h.conn, &invitation.Down{Ending: &invitation.Ending{End: h.logout}})
+	s.toDevice(h.conn, &protocol.Down{Ending: &protocol.Ending{End: h.logout}})
 	h.setLost(s)
 	for _, c := range h.incoming {
 		c.skip()
@@ -301,7 +303,7 @@ func (h *Home) Update(s *Step) {
 		if all || c.due != 0 && c.due <= s.Now {
 			c.update(s, nil)
 		} else {
-			h.incomingDue = invitation.Earliest(h.incomingDue, c.due)
+			h.incomingDue = mono.Earliest(h.incomingDue, c.due)
 		}
 	}
 	h.finish(s)
@@ -342,7 +344,7 @@ func (h *Home) dropClosed() {
 	h.incomingDue = 0
 	h.incoming = slices.DeleteFunc(h.incoming, func(c *incoming) bool {
 		if !c.closed {
-			h.incomingDue = invitation.Earliest(h.incomingDue, c.due)
+			h.incomingDue = mono.Earliest(h.incomingDue, c.due)
 			return false
 		}
 		c.clearUnanswered()
@@ -362,7 +364,7 @@ func (h *Home) showQueued(s *Step) {
 		}
 	}
 	slices.SortStableFunc(waiting, func(a, b *incoming) int {
-		return cmp.Compare(a.facts.Deadlines[invitation.Offering], b.facts.Deadlines[invitation.Offering])
+		return cmp.Compare(a.facts.Deadlines[protocol.Offering], b.facts.Deadlines[protocol.Offering])
 	})
 	for _, c := range waiting {
 		if h.queued {
@@ -394,23 +396,23 @@ func (h *Home) caller() Caller {
 
 // Deadline returns when to call Update; 0: never.
 func (h *Home) Deadline() Time {
-	return invitation.Earliest(h.registration.retry.at, h.UrgentDeadline())
+	return mono.Earliest(h.registration.retry.at, h.UrgentDeadline())
 }
 
 // UrgentDeadline is [Home.Deadline] without the routine renewal of the registration. Until then a host that is behind
 // may postpone Update.
 func (h *Home) UrgentDeadline() Time {
-	d := invitation.Earliest(h.incomingDue, h.moveEndsAt())
+	d := mono.Earliest(h.incomingDue, h.moveEndsAt())
 	if !h.registration.routine() {
-		d = invitation.Earliest(d, h.registration.retry.at)
+		d = mono.Earliest(d, h.registration.retry.at)
 	}
-	d = invitation.Earliest(d, h.heldDeadline())
-	d = invitation.Earliest(d, h.unopenedDeadline())
+	d = mono.Earliest(d, h.heldDeadline())
+	d = mono.Earliest(d, h.unopenedDeadline())
 	switch {
 	case h.lingers():
-		d = invitation.Earliest(d, h.since.Add(h.config.Timers.Linger))
+		d = mono.Earliest(d, h.since.Add(h.config.Timers.Linger))
 	case !h.place.Lost && h.logout != 0:
-		d = invitation.Earliest(d, h.readLazy().logoutAt.Add(h.config.Timers.Grace))
+		d = mono.Earliest(d, h.readLazy().logoutAt.Add(h.config.Timers.Grace))
 	}
 	return d
 }

@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -89,7 +91,7 @@ func (c *incoming) remoteState() invitation.RemoteState {
 }
 
 // notice returns the current state for the device. c.facts.Invite must be set.
-func (c *incoming) notice(now Time) invitation.Notice {
+func (c *incoming) notice(now Time) protocol.Notice {
 	n := c.facts.Notice(c.state, invitation.Callee, c.home.device.Name, now)
 	n.Interrupts = n.Interrupts || c.callsBack || c.consults
 	c.keepSentOutcome(&n)
@@ -97,7 +99,7 @@ func (c *incoming) notice(now Time) invitation.Notice {
 }
 
 // keepSentOutcome gives a notice the outcome that the device already has; see sentOtherOutcome.
-func (c *incoming) keepSentOutcome(n *invitation.Notice) {
+func (c *incoming) keepSentOutcome(n *protocol.Notice) {
 	if sent := &c.exchange.last; c.sentOtherOutcome() {
 		n.Remote, n.Code = sent.remote, sent.code
 		n.Reason, n.Remaining = sent.reason, 0
@@ -125,7 +127,7 @@ func (c *incoming) reconnect(away time.Duration) {
 		r.End = invitation.RemoteAccepted
 	}
 	c.facts.Set(r)
-	awaited := c.state.Stage == invitation.Confirmed && c.state.Answerer == r.Name
+	awaited := c.state.Stage == protocol.Confirmed && c.state.Answerer == r.Name
 	if awaited && c.facts.Invite != nil && away >= c.facts.Invite.Timers.Grace {
 		// The invitation has given up, but does not tell the home of a disconnected device. So the commit is out of date.
 		c.facts.Decision = facts.Decision{Number: c.facts.Caller.Number, Answerer: r.Name, GaveUp: true}
@@ -138,7 +140,7 @@ func (c *incoming) skip() {
 	switch {
 	case r.End != invitation.RemoteIdle:
 		return
-	case r.Reply == invitation.Accept && c.home.logout == invitation.EndLoggedOut && !c.awaitsEnd():
+	case r.Reply == protocol.Accept && c.home.logout == invitation.EndLoggedOut && !c.awaitsEnd():
 		failAccept(&r)
 	default:
 		r.Skipped = true
@@ -211,7 +213,7 @@ func (c *incoming) update(s *Step, in *facts.Message) {
 	c.due = c.deadline(s)
 
 	h := c.home
-	h.incomingDue = invitation.Earliest(h.incomingDue, c.due)
+	h.incomingDue = mono.Earliest(h.incomingDue, c.due)
 	h.hasClosed = h.hasClosed || c.closed
 	h.awaitsInvites = h.awaitsInvites || c.awaitsInvite()
 }
@@ -229,8 +231,8 @@ func (c *incoming) completeFacts(now Time) {
 	}
 	f.Set(r)
 	t := &f.Invite.Timers
-	limitDeadline(&f.Deadlines[invitation.Ringing], r.Seen, now.Add(t.Expire))
-	limitDeadline(&f.Deadlines[invitation.Accepting], r.Reply == invitation.Accept, now.Add(t.AcceptWindow))
+	limitDeadline(&f.Deadlines[protocol.Ringing], r.Seen, now.Add(t.Expire))
+	limitDeadline(&f.Deadlines[protocol.Accepting], r.Reply == protocol.Accept, now.Add(t.AcceptWindow))
 }
 
 // closeIfOver records the time at which the invitation ended for the device. It closes c once the invitation is settled
@@ -251,7 +253,7 @@ func (c *incoming) closeIfOver(s *Step) {
 // reported.
 func limitDeadline(at *Time, begun bool, latest Time) {
 	if begun || *at != 0 {
-		*at = invitation.Earliest(*at, latest)
+		*at = mono.Earliest(*at, latest)
 	}
 }
 
@@ -268,7 +270,7 @@ func (c *incoming) lingerEnd() Time {
 // hasEnded reports whether the invitation is over for this device. That needs no report, because a device may never
 // send one.
 func (c *incoming) hasEnded() bool {
-	return c.state.Stage == invitation.Ended ||
+	return c.state.Stage == protocol.Ended ||
 		c.recipient().End != invitation.RemoteIdle ||
 		c.exchange.last.remote.Terminal()
 }
@@ -315,7 +317,7 @@ func (c *incoming) expire(s *Step) {
 	c.facts.Set(r)
 	if c.callerGoneAt != 0 && !known { // otherwise the invitation reports the outcome
 		v := c.view()
-		v.Stage = invitation.Ended
+		v.Stage = protocol.Ended
 		v.Outcome = facts.OutcomeOf(why)
 		v.Reason = why
 		s.Out = append(s.Out, Effect{Expired: &v})
@@ -324,17 +326,17 @@ func (c *incoming) expire(s *Step) {
 
 // ringsUntil returns the deadline of a ring that the device has not accepted, or 0.
 func (c *incoming) ringsUntil() Time {
-	if r := c.recipient(); r.Reply == invitation.Accept || r.End != invitation.RemoteIdle {
+	if r := c.recipient(); r.Reply == protocol.Accept || r.End != invitation.RemoteIdle {
 		return 0
 	}
-	return c.facts.Deadlines[invitation.Ringing]
+	return c.facts.Deadlines[protocol.Ringing]
 }
 
 // expiry returns when the home ends the invitation for its device, and the reason; 0: never.
 func (c *incoming) expiry() (Time, invitation.Reason) {
 	r := c.recipient()
 	ended := r.End != invitation.RemoteIdle || r.HomeReason != invitation.NoReason
-	decided := c.state.Stage >= invitation.Confirmed // the caller's side has ended it, or only that side can
+	decided := c.state.Stage >= protocol.Confirmed // the caller's side has ended it, or only that side can
 	if ended || decided || c.home.place.Lost {
 		return 0, invitation.NoReason
 	}
@@ -355,16 +357,16 @@ func (c *incoming) expiry() (Time, invitation.Reason) {
 func (c *incoming) stageExpiry(r *facts.Recipient) (Time, invitation.Reason) {
 	f := &c.facts
 	switch {
-	case r.Reply == invitation.Accept:
-		at := f.Deadlines[invitation.Accepting]
+	case r.Reply == protocol.Accept:
+		at := f.Deadlines[protocol.Accepting]
 		if acceptedAt := at.Add(-f.Invite.Timers.AcceptWindow); c.callerGoneAt != 0 && c.callerGoneAt <= acceptedAt {
 			return at, invitation.CallerOffline
 		}
 		return at, invitation.AcceptNotConfirmed
-	case f.Deadlines[invitation.Ringing] != 0: // also if another device, or a push, has begun the stage
-		return f.Deadlines[invitation.Ringing], invitation.Expired
+	case f.Deadlines[protocol.Ringing] != 0: // also if another device, or a push, has begun the stage
+		return f.Deadlines[protocol.Ringing], invitation.Expired
 	}
-	return f.Deadlines[invitation.Offering], invitation.NoResponse
+	return f.Deadlines[protocol.Offering], invitation.NoResponse
 }
 
 // deadline returns when to call update; 0: never.
@@ -380,9 +382,9 @@ func (c *incoming) deadline(s *Step) Time {
 		at = c.lingerEnd()
 	}
 	if c.unreported {
-		at = invitation.Earliest(at, c.home.readLazy().reportsUntil)
+		at = mono.Earliest(at, c.home.readLazy().reportsUntil)
 	}
-	return invitation.Earliest(c.retry.at, at)
+	return mono.Earliest(c.retry.at, at)
 }
 
 // inform sends the device's new facts to the invitation, and repeats what was not answered. `in` is the message that
@@ -437,7 +439,7 @@ func (c *incoming) skipUnseen(s *Step) {
 		r.HomeReason = c.state.Reason
 	}
 	c.notifyRefused(s)
-	acceptPending := c.state.Stage < invitation.Ended && c.state.Answerer == r.Name
+	acceptPending := c.state.Stage < protocol.Ended && c.state.Answerer == r.Name
 	if acceptPending && c.connectedAfterAccept() { // an earlier program of the device has accepted
 		failAccept(&r)
 	}
@@ -449,11 +451,11 @@ func (c *incoming) skipUnseen(s *Step) {
 // repetition. The interval depends on what the device r is waiting for.
 func (c *incoming) repeatDue(s *Step, r *facts.Recipient, ringing, needsOffer bool) bool {
 	live := r.End == invitation.RemoteIdle
-	replied := ringing && r.Reply != invitation.NoRequest
+	replied := ringing && r.Reply != protocol.NoRequest
 	switch {
 	case needsOffer, live && c.callerGoneAt != 0:
 		return c.retry.due(s.Now, backoff)
-	case replied && c.state.Stage == invitation.Accepting: // the accept has won, and waits for the caller's phone
+	case replied && c.state.Stage == protocol.Accepting: // the accept has won, and waits for the caller's phone
 		return c.retry.due(s.Now, retryLast)
 	case replied:
 		return c.retry.due(s.Now, retryReply)
@@ -472,7 +474,7 @@ func (c *incoming) repeatDue(s *Step, r *facts.Recipient, ringing, needsOffer bo
 // have reported the accept. Otherwise the device may have accepted on a later connection, of which this home knows
 // nothing.
 func (c *incoming) connectedAfterAccept() bool {
-	end := c.facts.Deadlines[invitation.Accepting]
+	end := c.facts.Deadlines[protocol.Accepting]
 	return end != 0 && end.Add(-c.facts.Invite.Timers.AcceptWindow) < c.home.connectedAt
 }
 

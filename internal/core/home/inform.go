@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -39,13 +40,13 @@ func (v *Invitation) topic(r *facts.Recipient, mayRing bool) topic {
 		return aboutQuestion
 	case v.settled:
 		return aboutSettled
-	case v.state.Stage == invitation.Ended:
+	case v.state.Stage == protocol.Ended:
 		return aboutEnd
-	case v.state.Stage >= invitation.Accepting && v.state.Answerer != r.Name:
+	case v.state.Stage >= protocol.Accepting && v.state.Answerer != r.Name:
 		return aboutElsewhere
-	case v.state.Stage == invitation.Confirmed:
+	case v.state.Stage == protocol.Confirmed:
 		return aboutConfirm
-	case v.state.Stage == invitation.Accepting:
+	case v.state.Stage == protocol.Accepting:
 		return aboutNothing
 	case r.Seen || !mayRing:
 		return aboutNothing
@@ -93,7 +94,7 @@ func (v *Invitation) finishAsking(s *Step) {
 func (v *Invitation) withdrawn() bool {
 	return v.caller.Device.Name == invitation.Agent &&
 		v.facts.Cancel != invitation.NoReason &&
-		v.facts.Deadlines[invitation.Ringing] == 0
+		v.facts.Deadlines[protocol.Ringing] == 0
 }
 
 // mayRing reports whether phones may ring: the caller's device is connected to this node, the send rate allows the
@@ -109,16 +110,16 @@ func (v *Invitation) resumedTooLate(now Time) bool {
 	if v.sentHere {
 		return false
 	}
-	return v.state.Stage <= invitation.Ringing && v.state.Deadline <= now.Add(time.Millisecond)
+	return v.state.Stage <= protocol.Ringing && v.state.Deadline <= now.Add(time.Millisecond)
 }
 
 // allReported reports whether every device has reported its outcome, so that the invitation can be removed everywhere.
 func (v *Invitation) allReported(s *Step) bool {
 	f := &v.facts
-	if f.CallerEnd == invitation.LocalIdle || v.state.Stage != invitation.Ended {
+	if f.CallerEnd == invitation.LocalIdle || v.state.Stage != protocol.Ended {
 		return false
 	}
-	rang := f.Deadlines[invitation.Ringing] != 0 && !v.rangByPush
+	rang := f.Deadlines[protocol.Ringing] != 0 && !v.rangByPush
 	reported := func(r facts.Recipient) bool { return r.Seen || r.Skipped || r.End != invitation.RemoteIdle }
 	if rang && !slices.ContainsFunc(f.Recipients, reported) {
 		return false // the device that shows the invitation has not reconnected yet
@@ -133,7 +134,7 @@ func (v *Invitation) allReported(s *Step) bool {
 // this call, or nil.
 func (v *Invitation) inform(s *Step, in *facts.Message) {
 	mayRing := v.mayRing(s)
-	offers := v.state.Stage <= invitation.Ringing && !v.asking()
+	offers := v.state.Stage <= protocol.Ringing && !v.asking()
 	v.followDirectory(s, offers)
 	sentBefore := v.retry.repeats()
 	repeat := v.repeatDue(s, mayRing)
@@ -209,9 +210,9 @@ func (v *Invitation) informHome(s *Step, r *facts.Recipient, t topic, sync *fact
 func (v *Invitation) informDirectory(s *Step, sync *facts.Sync, repeat bool) {
 	c := &v.callee
 	directory := s.directory(v.facts.Invite.Callee)
-	firstOffer := v.state.Stage <= invitation.Ringing && c.directory == (facts.Member{})
+	firstOffer := v.state.Stage <= protocol.Ringing && c.directory == (facts.Member{})
 	callerMissed := v.facts.Caller.Lost && v.facts.CallerEnd == invitation.LocalIdle
-	release := v.state.Stage == invitation.Ended && (c.counted || callerMissed) && !c.released
+	release := v.state.Stage == protocol.Ended && (c.counted || callerMissed) && !c.released
 	if firstOffer || repeat || release {
 		s.sendSync(v.address(s), directory, sync)
 	}
@@ -240,7 +241,7 @@ func (v *Invitation) repeatDue(s *Step, mayRing bool) bool {
 		return false
 	}
 	c := &v.callee
-	live := v.state.Stage < invitation.Ended
+	live := v.state.Stage < protocol.Ended
 	silent := v.calleeSilent() // a home answers only when its phone does
 	urgent := live || c.unconfirmed || silent
 	for i := range v.facts.Recipients {
@@ -270,15 +271,15 @@ func (v *Invitation) awaitsAnswer(s *Step, mayRing bool) bool {
 		}
 	}
 	switch {
-	case v.state.Stage < invitation.Ended && c.unconfirmed:
+	case v.state.Stage < protocol.Ended && c.unconfirmed:
 		return true
 	case v.awaitsAccept():
 		return true
-	case v.state.Stage <= invitation.Ringing && !v.reached(s): // devices that connect must ring, too
+	case v.state.Stage <= protocol.Ringing && !v.reached(s): // devices that connect must ring, too
 		return true
-	case len(f.Recipients) == 0 && (!c.offline || v.state.Stage < invitation.Ended): // no device is known yet
+	case len(f.Recipients) == 0 && (!c.offline || v.state.Stage < protocol.Ended): // no device is known yet
 		return true
 	}
 	// Only the confirmed device knows how a confirmed invitation ends, wherever it is connected.
-	return v.state.Stage == invitation.Confirmed && !s.View.Members.Reach(f.Recipient(f.Confirmed).Place)
+	return v.state.Stage == protocol.Confirmed && !s.View.Members.Reach(f.Recipient(f.Confirmed).Place)
 }

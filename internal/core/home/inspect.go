@@ -1,6 +1,9 @@
 package home
 
-import "github.com/ringfleet/ringfleet/invitation"
+import (
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/invitation"
+)
 
 // Device is the state of a home, for the API.
 type Device struct {
@@ -8,13 +11,13 @@ type Device struct {
 
 	Conn      uint64
 	Connected bool
-	LoggedOut bool              // the connection stays open for the last reports
-	Since     Time              // when the device connected or disconnected
-	Incoming  []invitation.View // by id; without invitations that only the device has reported
-	Outgoing  []invitation.ID   // ascending
-	BusyUntil Time              // the end of the Busy that the device itself has said; 0: it has said none
-	BusyCalls []invitation.ID   // the calls that make the user busy; the host sets it, because a home does not know them
-	InCall    bool              // the device is in an answered call; the host sets it, too
+	LoggedOut bool            // the connection stays open for the last reports
+	Since     Time            // when the device connected or disconnected
+	Incoming  []protocol.View // by id; without invitations that only the device has reported
+	Outgoing  []invitation.ID // ascending
+	BusyUntil Time            // the end of the Busy that the device itself has said; 0: it has said none
+	BusyCalls []invitation.ID // the calls that make the user busy; the host sets it, because a home does not know them
+	InCall    bool            // the device is in an answered call; the host sets it, too
 }
 
 // Inspect returns the state of the home.
@@ -34,7 +37,7 @@ func (h *Home) Inspect() Device {
 }
 
 // view returns the state of the invitation as this home has it. c.facts.Invite must be set.
-func (c *incoming) view() invitation.View {
+func (c *incoming) view() protocol.View {
 	v := c.state.View()
 	v.Version = 1
 	v.Terms = c.facts.Invite

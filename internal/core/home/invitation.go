@@ -6,7 +6,9 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/session"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -123,7 +125,7 @@ func (v *Invitation) FromHome(s *Step, m *ToInvitation) {
 	v.caller = callerDevice{Device: m.Caller.Device, Conn: m.Caller.Conn, Since: m.Caller.Since}
 	v.facts.Caller = m.Caller.Place
 	v.left = m.Left
-	if v.left && v.state.Stage < invitation.Ended {
+	if v.left && v.state.Stage < protocol.Ended {
 		v.closed = true
 		return
 	}
@@ -158,7 +160,7 @@ func (v *Invitation) changeOwner(s *Step, m *ToInvitation) bool {
 	}
 	dismiss(m.Caller.Device)
 	if up != nil && up.Call != nil {
-		answerNow(s, m.Caller.Conn, up.Call, invitation.Answer{Error: invitation.NotFound})
+		answerNow(s, m.Caller.Conn, up.Call, protocol.Answer{Error: invitation.NotFound})
 	}
 	return false
 }
@@ -266,11 +268,11 @@ func (v *Invitation) deriveState() { v.state = v.facts.State() }
 
 // noteProgress sets endedAt, admitted and settled when their time has come. None of them is ever reset.
 func (v *Invitation) noteProgress(s *Step) {
-	if v.endedAt == 0 && v.state.Stage == invitation.Ended {
+	if v.endedAt == 0 && v.state.Stage == protocol.Ended {
 		v.endedAt = s.Now
 	}
 	if !v.admitted {
-		v.admitted = v.state.Stage != invitation.Offering || v.awaitsAccept() || v.canAnswerSend(s.Now)
+		v.admitted = v.state.Stage != protocol.Offering || v.awaitsAccept() || v.canAnswerSend(s.Now)
 	}
 	if !v.settled {
 		v.settled = !v.asking() && !v.uncounted() && v.allReported(s)
@@ -336,22 +338,22 @@ func (v *Invitation) Done() bool { return v.closed }
 func (v *Invitation) Deadline() Time {
 	f := &v.facts
 	if f.Invite == nil {
-		return invitation.Earliest(v.retry.at, v.begun.Add(v.config.Timers.Grace))
+		return mono.Earliest(v.retry.at, v.begun.Add(v.config.Timers.Grace))
 	}
 	at, _ := v.expiry()
 	at = cmp.Or(v.askUntil, v.heldUntil, at) // no stage expires while the invitation asks or holds a decision
 	if v.endedAt != 0 {
-		at = invitation.Earliest(at, v.endedAt.Add(f.Invite.Timers.Linger))
+		at = mono.Earliest(at, v.endedAt.Add(f.Invite.Timers.Linger))
 	}
 	if v.uncounted() {
-		at = invitation.Earliest(at, v.claims.chargeAt)
+		at = mono.Earliest(at, v.claims.chargeAt)
 	}
 	if !v.admitted {
-		at = invitation.Earliest(at, v.begun.Add(maxAnswerDelay))
+		at = mono.Earliest(at, v.begun.Add(maxAnswerDelay))
 	}
-	at = invitation.Earliest(at, v.inquiry.deadline())
-	at = invitation.Earliest(at, v.standInAt())
-	return invitation.Earliest(v.retry.at, at)
+	at = mono.Earliest(at, v.inquiry.deadline())
+	at = mono.Earliest(at, v.standInAt())
+	return mono.Earliest(v.retry.at, at)
 }
 
 func (v *Invitation) address(s *Step) facts.Address {

@@ -2,6 +2,7 @@ package home
 
 import (
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -26,7 +27,7 @@ type Leases interface {
 // grantLease returns the term for a message to a recipient's home, or 0. A home whose device rings then stops polling,
 // because the invitation repeats the end of the ring until that device has reported it.
 func (v *Invitation) grantLease(s *Step, r *facts.Recipient) uint32 {
-	rings := v.state.Stage == invitation.Ringing && r.Seen && !r.Skipped && r.End == invitation.RemoteIdle
+	rings := v.state.Stage == protocol.Ringing && r.Seen && !r.Skipped && r.End == invitation.RemoteIdle
 	if s.Leases == nil || !rings {
 		return 0
 	}

@@ -1,6 +1,7 @@
 package home
 
 import (
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -12,19 +13,19 @@ func (h *Home) SetConfig(config *session.Config) { h.config = config }
 func (h *Home) Config() *session.Config { return h.config }
 
 // resumes reports whether a send repeats one that a node has already answered.
-func resumes(send *invitation.Call) bool {
+func resumes(send *protocol.Call) bool {
 	return send.Resumed != nil && send.Resumed.Local != invitation.LocalIdle
 }
 
 // accountOf returns whose limits a send counts toward. The agent sends for the back end, but also the adds of the
 // user's devices. send is nil for a report.
-func (h *Home) accountOf(send *invitation.Call) account {
+func (h *Home) accountOf(send *protocol.Call) account {
 	forDevice := send != nil && send.Adds.Adder().Device != ""
 	return account{user: h.device.User, api: h.agent() && !forDevice}
 }
 
 // limitsOf returns the limits for a send.
-func (h *Home) limitsOf(send *invitation.Call) invitation.Limits {
+func (h *Home) limitsOf(send *protocol.Call) invitation.Limits {
 	switch {
 	case h.accountOf(send).api:
 		return h.config.APILimits()
@@ -39,10 +40,10 @@ func (h *Home) limitsOf(send *invitation.Call) invitation.Limits {
 func (h *Home) mayResume() bool { return h.agent() || int(h.live) < h.config.MaxOutgoing }
 
 // TrySend returns the error that a send would get now. It counts nothing.
-func (h *Home) TrySend(now Time, send *invitation.Call) invitation.Answer {
+func (h *Home) TrySend(now Time, send *protocol.Call) protocol.Answer {
 	id := send.About(h.device.User, h.device.Name)
 	if _, sent := h.findOutgoing(id); sent || h.hasEnded(id) {
-		return invitation.Answer{}
+		return protocol.Answer{}
 	}
 	_, a := h.checkSend(now, send, h.senders.copyFor(h.accountOf(send), send.Callee))
 	return a
@@ -51,25 +52,25 @@ func (h *Home) TrySend(now Time, send *invitation.Call) invitation.Answer {
 // checkSend returns the error for a send that exceeds the contract's limits. counted is false if the invitation itself
 // must count the send toward the send rate. Such a send may have been counted before, so it is not rejected for the
 // rate.
-func (h *Home) checkSend(now Time, send *invitation.Call, senders *Senders) (counted bool, a invitation.Answer) {
+func (h *Home) checkSend(now Time, send *protocol.Call, senders *Senders) (counted bool, a protocol.Answer) {
 	if !h.validSend(send) {
-		return false, invitation.Answer{Error: invitation.InvalidArgument}
+		return false, protocol.Answer{Error: invitation.InvalidArgument}
 	}
 	from, limits := h.accountOf(send), h.limitsOf(send)
 	userAtLimit := !resumes(send) && senders.live(from) >= limits.MaxOutgoing
 	if userAtLimit || !h.mayResume() || !h.canAddOutgoing() {
-		return false, invitation.Answer{
+		return false, protocol.Answer{
 			Error: invitation.LimitExceeded, Refusal: &invitation.Refusal{Cause: invitation.OutgoingLimit},
 		}
 	}
 	repeatedInOverload := send.Resumed != nil && senders.overloaded()
 	if resumes(send) || repeatedInOverload {
-		return false, invitation.Answer{}
+		return false, protocol.Answer{}
 	}
 	if wait, why := senders.allow(from, send.Callee, send.Group, now, limits); why != "" {
-		return false, invitation.Answer{
+		return false, protocol.Answer{
 			Error: invitation.LimitExceeded, RetryAfter: wait, Refusal: &invitation.Refusal{Cause: why},
 		}
 	}
-	return true, invitation.Answer{}
+	return true, protocol.Answer{}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -118,7 +119,7 @@ func (h *Home) raise(s *Step, m *facts.Registered) {
 		h.writeLazy().formerNumbers.add(own.login)
 	}
 	h.place.Number = next.pack()
-	s.toDevice(h.conn, &invitation.Down{Welcome: h.welcome()})
+	s.toDevice(h.conn, &protocol.Down{Welcome: h.welcome()})
 	h.placeChanged(s)
 }
 

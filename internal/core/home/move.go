@@ -3,6 +3,7 @@ package home
 import (
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -59,7 +60,7 @@ func (h *Home) DisconnectQuietly(s *Step, conn uint64) {
 func (h *Home) staying() bool { return h.Connected() && !h.Moving() && h.logout == 0 && !h.agent() }
 
 func (h *Home) endForMove(s *Step) {
-	s.toDevice(h.conn, &invitation.Down{Ending: &invitation.Ending{End: invitation.EndShutdown, RetryAfter: moveWait}})
+	s.toDevice(h.conn, &protocol.Down{Ending: &protocol.Ending{End: invitation.EndShutdown, RetryAfter: moveWait}})
 }
 
 func (h *Home) beginMove(now Time, within time.Duration) {

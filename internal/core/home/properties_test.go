@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -59,7 +60,7 @@ func drawPlace(t *rapid.T) facts.Place {
 func drawRecipient(t *rapid.T, d facts.Device) facts.Recipient {
 	return facts.Recipient{
 		Name: d.Name, Place: drawPlace(t), Seen: oneIn(t, "seen", 2),
-		Reply: rapid.SampledFrom([]invitation.Request{invitation.NoRequest, invitation.Accept, invitation.Refuse}).Draw(t,
+		Reply: rapid.SampledFrom([]protocol.Request{protocol.NoRequest, protocol.Accept, protocol.Refuse}).Draw(t,
 			"reply"),
 		End: rapid.SampledFrom([]invitation.RemoteState{
 			0, 0, 0, invitation.RemoteAccepted, invitation.RemoteRefused, invitation.RemoteFailure,
@@ -81,15 +82,15 @@ func drawWord(t *rapid.T, id invitation.ID, side invitation.Side) *invitation.Wo
 	}
 }
 
-func drawCall(t *rapid.T, id invitation.ID, key string) *invitation.Call {
-	c := &invitation.Call{
-		Request:   invitation.Request(rapid.IntRange(0, invitation.Requests).Draw(t, "request")),
+func drawCall(t *rapid.T, id invitation.ID, key string) *protocol.Call {
+	c := &protocol.Call{
+		Request:   protocol.Request(rapid.IntRange(0, protocol.Requests).Draw(t, "request")),
 		RequestID: rapid.Uint64Range(1, 5).Draw(t, "request id"), ID: id,
 	}
-	if c.Request == invitation.Send {
+	if c.Request == protocol.Send {
 		c.ID, c.Key, c.Callee = invitation.ID{}, key, rapid.SampledFrom([]invitation.User{"carol", "dave"}).Draw(t, "callee")
 		if oneIn(t, "resumed", 3) {
-			c.Resumed = &invitation.Resumed{
+			c.Resumed = &protocol.Resumed{
 				Local: invitation.LocalState(rapid.IntRange(0, 2).Draw(t, "local")), Remaining: time.Second,
 				Confirmed: rapid.SampledFrom([]invitation.Device{"", "phone"}).Draw(t, "confirmed"),
 			}
@@ -179,15 +180,15 @@ func TestHomeProperties(t *testing.T) {
 				step(func(s *Step) { h.Disconnect(s, conn) })
 			case 2:
 				reported[to] = true
-				step(func(s *Step) { h.FromDevice(s, conn, &invitation.Up{Word: drawWord(t, to, invitation.Callee)}) })
+				step(func(s *Step) { h.FromDevice(s, conn, &protocol.Up{Word: drawWord(t, to, invitation.Callee)}) })
 			case 3:
-				step(func(s *Step) { h.FromDevice(s, conn, &invitation.Up{Word: drawWord(t, from, invitation.Caller)}) })
+				step(func(s *Step) { h.FromDevice(s, conn, &protocol.Up{Word: drawWord(t, from, invitation.Caller)}) })
 			case 4:
 				id := rapid.SampledFrom([]invitation.ID{to, from}).Draw(t, "id")
-				step(func(s *Step) { h.FromDevice(s, conn, &invitation.Up{Call: drawCall(t, id, key)}) })
+				step(func(s *Step) { h.FromDevice(s, conn, &protocol.Up{Call: drawCall(t, id, key)}) })
 			case 5:
 				if oneIn(t, "logout", 4) {
-					step(func(s *Step) { h.FromDevice(s, conn, &invitation.Up{Logout: true}) })
+					step(func(s *Step) { h.FromDevice(s, conn, &protocol.Up{Logout: true}) })
 				}
 			case 6, 7:
 				m := drawSync(t, to, now)
@@ -240,7 +241,7 @@ func drawSync(t *rapid.T, id invitation.ID, now Time) *facts.Message {
 		},
 	}
 	if !oneIn(t, "unknown", 6) {
-		s.Facts.Invite = &invitation.Terms{
+		s.Facts.Invite = &protocol.Terms{
 			ID: id, Caller: alice.User, Device: alice.Name, Callee: bob.User, Timers: invitation.DefaultTimers,
 		}
 	}
@@ -269,7 +270,7 @@ func TestInvitationProperties(t *testing.T) {
 			s := v.State()
 			want := v.facts.State()
 			if now < v.heldUntil && want.Final && want.Outcome != invitation.Accepted { // see holdFailure
-				want = facts.State{Stage: invitation.Confirmed, Answerer: v.facts.Confirmed}
+				want = facts.State{Stage: protocol.Confirmed, Answerer: v.facts.Confirmed}
 			}
 			if s != want {
 				t.Fatalf("the invitation keeps the state %+v, but its facts give %+v", s, want)
@@ -280,9 +281,9 @@ func TestInvitationProperties(t *testing.T) {
 			before = s
 		}
 		caller := Caller{Device: alice, Conn: 1, Place: facts.Place{Number: facts.LoginNumber(1), Node: here}, Since: now}
-		send := &invitation.Call{Request: invitation.Send, RequestID: 1, Key: "key", Callee: bob.User}
+		send := &protocol.Call{Request: protocol.Send, RequestID: 1, Key: "key", Callee: bob.User}
 		step(func(s *Step) {
-			v.FromHome(s, &ToInvitation{ID: id, Create: true, Caller: caller, FromDevice: &invitation.Up{Call: send}})
+			v.FromHome(s, &ToInvitation{ID: id, Create: true, Caller: caller, FromDevice: &protocol.Up{Call: send}})
 		})
 		for i := rapid.IntRange(0, 60).Draw(t, "inputs"); i > 0 && !v.Done(); i-- {
 			switch rapid.IntRange(0, 6).Draw(t, "input") {
@@ -300,12 +301,12 @@ func TestInvitationProperties(t *testing.T) {
 					word.Local = invitation.LocalFailure // a device says that only if it was told
 				}
 				step(func(s *Step) {
-					v.FromHome(s, &ToInvitation{ID: id, Caller: caller, FromDevice: &invitation.Up{Word: word}})
+					v.FromHome(s, &ToInvitation{ID: id, Caller: caller, FromDevice: &protocol.Up{Word: word}})
 				})
 			case 2:
 				call := drawCall(t, id, "key")
 				step(func(s *Step) {
-					v.FromHome(s, &ToInvitation{ID: id, Caller: caller, FromDevice: &invitation.Up{Call: call}})
+					v.FromHome(s, &ToInvitation{ID: id, Caller: caller, FromDevice: &protocol.Up{Call: call}})
 				})
 			case 3, 4:
 				d := facts.Device{User: bob.User, Name: rapid.SampledFrom([]invitation.Device{"phone", "tablet"}).Draw(t, "device")}
@@ -316,10 +317,10 @@ func TestInvitationProperties(t *testing.T) {
 				r := drawRecipient(t, d)
 				r.Place.Number = facts.LoginNumber(1) + r.Place.Number%2 // a later login has reported nothing
 				if m.Sync.Facts.Set(r); r.Seen {
-					m.Sync.Facts.Deadlines[invitation.Ringing] = now.Add(time.Minute)
+					m.Sync.Facts.Deadlines[protocol.Ringing] = now.Add(time.Minute)
 				}
-				if r.Reply == invitation.Accept {
-					m.Sync.Facts.Deadlines[invitation.Accepting] = now.Add(15 * time.Second)
+				if r.Reply == protocol.Accept {
+					m.Sync.Facts.Deadlines[protocol.Accepting] = now.Add(15 * time.Second)
 				}
 				if oneIn(t, "directory", 4) {
 					m.From = facts.Address{Node: here, Device: facts.Device{User: bob.User}}
@@ -354,13 +355,13 @@ func TestInvitationProperties(t *testing.T) {
 // follows returns an error if a state cannot follow another one.
 func follows(before, after facts.State, f *facts.Facts) error {
 	switch {
-	case after.Stage < before.Stage && (before.Stage != invitation.Ended || f.Confirmed == ""):
+	case after.Stage < before.Stage && (before.Stage != protocol.Ended || f.Confirmed == ""):
 		return fmt.Errorf("%+v after %+v", after, before)
 	case after.Outcome == invitation.Accepted && f.Confirmed == "":
 		return fmt.Errorf("accepted without a confirm: %+v", f)
 	case before.Final && after.Outcome != before.Outcome && after.Outcome != invitation.Accepted:
 		return fmt.Errorf("%+v after %+v, which was final", after, before)
-	case after.Stage == invitation.Ended && after.Outcome == invitation.NoOutcome:
+	case after.Stage == protocol.Ended && after.Outcome == invitation.NoOutcome:
 		return fmt.Errorf("ended without an outcome: %+v", after)
 	}
 	return nil

@@ -4,6 +4,8 @@ import (
 	"cmp"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -13,7 +15,7 @@ import (
 func (c *incoming) report(s *Step, w *invitation.Word) {
 	c.clearUnanswered()
 	f, r := &c.facts, c.recipient()
-	stage := invitation.Ringing // the stage that w.Remaining is about
+	stage := protocol.Ringing // the stage that w.Remaining is about
 	r.Seen = true
 	switch w.Kind {
 	case invitation.WordDone:
@@ -21,37 +23,37 @@ func (c *incoming) report(s *Step, w *invitation.Word) {
 			r.End = w.Remote
 		}
 	case invitation.WordAccepting:
-		stage = invitation.Accepting
-		if r.Reply == invitation.NoRequest {
-			r.Reply = invitation.Accept
+		stage = protocol.Accepting
+		if r.Reply == protocol.NoRequest {
+			r.Reply = protocol.Accept
 			r.Response = w.Response
 		}
 	default:
 	}
 	if w.Remaining != 0 {
-		f.Deadlines[stage] = invitation.Earliest(f.Deadlines[stage], s.Now.Add(w.Remaining))
+		f.Deadlines[stage] = mono.Earliest(f.Deadlines[stage], s.Now.Add(w.Remaining))
 	}
 	f.Set(r)
 }
 
 // request handles a request of the device's user.
-func (c *incoming) request(s *Step, call *invitation.Call) {
+func (c *incoming) request(s *Step, call *protocol.Call) {
 	switch call.Request {
-	case invitation.Accept, invitation.Refuse:
+	case protocol.Accept, protocol.Refuse:
 		c.requestReply(s, call)
-	case invitation.Query:
+	case protocol.Query:
 		if c.facts.Invite == nil { // the query is answered once the caller's side is found
 			c.exchange.addPending(call)
 			return
 		}
 		c.answerWithNotice(s, call, invitation.OK)
 	default:
-		answerNow(s, c.home.conn, call, invitation.Answer{Error: invitation.NotFound})
+		answerNow(s, c.home.conn, call, protocol.Answer{Error: invitation.NotFound})
 	}
 }
 
 // requestReply records an accept or a refuse. Only the invitation can decide whether it wins, so show answers it later.
-func (c *incoming) requestReply(s *Step, call *invitation.Call) {
+func (c *incoming) requestReply(s *Step, call *protocol.Call) {
 	r := c.recipient()
 	ended := c.facts.Invite != nil && c.remoteState().Terminal()
 	repeated := r.Reply == call.Request && c.exchange.isRepeat(call)
@@ -60,17 +62,17 @@ func (c *incoming) requestReply(s *Step, call *invitation.Call) {
 		c.answerWithNotice(s, call, invitation.InvalidArgument)
 	case ended || repeated:
 		c.exchange.addPending(call)
-	case r.Reply == invitation.NoRequest:
+	case r.Reply == protocol.NoRequest:
 		r.Seen = true
 		r.Reply = call.Request
 		r.Response = call.Response
 		// Older clients refuse a call back by themselves, without saying that they are busy.
-		r.Busy = call.Request == invitation.Refuse && (call.Busy || c.callsBack && c.home.inCall())
+		r.Busy = call.Request == protocol.Refuse && (call.Busy || c.callsBack && c.home.inCall())
 		r.Busy = r.Busy || call.Busy && r.Name == invitation.Agent
 		c.facts.Set(r)
 		c.exchange.firstID = call.RequestID
 		c.exchange.addPending(call)
-	case r.Reply == invitation.Accept:
+	case r.Reply == protocol.Accept:
 		c.answerWithNotice(s, call, invitation.AlreadyAccept)
 	default:
 		c.answerWithNotice(s, call, invitation.AlreadyEnd)
@@ -78,8 +80,8 @@ func (c *incoming) requestReply(s *Step, call *invitation.Call) {
 }
 
 // answerWithNotice answers a request at once, with the current state if the terms are known.
-func (c *incoming) answerWithNotice(s *Step, call *invitation.Call, err invitation.CallError) {
-	a := invitation.Answer{ID: c.id, Error: err}
+func (c *incoming) answerWithNotice(s *Step, call *protocol.Call, err invitation.CallError) {
+	a := protocol.Answer{ID: c.id, Error: err}
 	if c.facts.Invite != nil {
 		a.Notice = new(c.notice(s.Now))
 	}
@@ -134,17 +136,17 @@ func (c *incoming) mayStartRinging(now Time) bool {
 // The answer OK to an accept means only that this device's accept has won. If the home learns that in the stage
 // Accepting, the answer precedes the caller's confirm. These answers never have the state ACCEPTED, which show sends
 // in a separate notice.
-func (c *incoming) answerPending(s *Step, conn uint64, n invitation.Notice) {
+func (c *incoming) answerPending(s *Step, conn uint64, n protocol.Notice) {
 	answerer := c.state.Answerer == c.home.device.Name
 	refused := n.Remote == invitation.RemoteRefused
 	ringing := n.Remote == invitation.RemoteInvitationReceived
 	if n.Remote == invitation.RemoteAccepted { // the device must get the answer to its accept before ACCEPTED
 		n.Remote = invitation.RemoteAcceptSentToLocal
-		n.Remaining = invitation.Left(c.facts.Deadlines[invitation.Accepting], s.Now)
+		n.Remaining = mono.Left(c.facts.Deadlines[protocol.Accepting], s.Now)
 	}
-	c.exchange.answer(s, conn, &n, func(request invitation.Request) (invitation.CallError, bool) {
-		won := answerer && refused == (request == invitation.Refuse)
-		if won || request == invitation.Query {
+	c.exchange.answer(s, conn, &n, func(request protocol.Request) (invitation.CallError, bool) {
+		won := answerer && refused == (request == protocol.Refuse)
+		if won || request == protocol.Query {
 			return invitation.OK, true
 		}
 		return invitation.AlreadyEnd, !ringing
@@ -204,20 +206,20 @@ func (c *incoming) endWithoutCaller(s *Step) {
 	switch end := c.reportedDeadline(); {
 	case end == 0 || s.Now < end:
 		why = invitation.CallerGone
-	case r.Reply == invitation.Accept:
+	case r.Reply == protocol.Accept:
 		why = invitation.CallerOffline
 	}
 	c.close(s, endedNotice(c.id, why))
 }
 
 // endedNotice returns the last notice for a callee's device whose home has ended the invitation.
-func endedNotice(id invitation.ID, why invitation.Reason) invitation.Notice {
-	v := invitation.View{Stage: invitation.Ended, Outcome: facts.OutcomeOf(why), Reason: why}
+func endedNotice(id invitation.ID, why invitation.Reason) protocol.Notice {
+	v := protocol.View{Stage: protocol.Ended, Outcome: facts.OutcomeOf(why), Reason: why}
 	state, code, reason := v.Remote("")
 	if why == invitation.RejectedElsewhere { // the outcome is "refused", but not by this device
 		state = invitation.RemoteCanceled
 	}
-	return invitation.Notice{
+	return protocol.Notice{
 		ID: id, Side: invitation.Callee, Remote: state, Code: uint8(code), Reason: reason, Settled: true,
 	}
 }
@@ -225,7 +227,7 @@ func endedNotice(id invitation.ID, why invitation.Reason) invitation.Notice {
 // endReason returns the reason with which an invitation has ended for a device of the callee. It is NoReason if the
 // invitation has not ended, or has ended by the answer of that device.
 func endReason(state facts.State, d invitation.Device) invitation.Reason {
-	if state.Stage != invitation.Ended {
+	if state.Stage != protocol.Ended {
 		return invitation.NoReason
 	}
 	v := state.View()
@@ -235,7 +237,7 @@ func endReason(state facts.State, d invitation.Device) invitation.Reason {
 
 // reportedDeadline returns when the device's state times out, according to the device's own report; 0: unknown.
 func (c *incoming) reportedDeadline() Time {
-	return cmp.Or(c.facts.Deadlines[invitation.Accepting], c.facts.Deadlines[invitation.Ringing])
+	return cmp.Or(c.facts.Deadlines[protocol.Accepting], c.facts.Deadlines[protocol.Ringing])
 }
 
 // callerSearchEnd returns when the search for the caller stops. The search lasts for the grace, but not long past the
@@ -266,17 +268,17 @@ func (c *incoming) endUnawaited(s *Step, theirs *facts.Facts) {
 
 // forget ends an invitation that the caller's side has forgotten.
 func (c *incoming) forget(s *Step) {
-	c.close(s, invitation.ForgottenNotice(c.id, invitation.Callee))
+	c.close(s, protocol.ForgottenNotice(c.id, invitation.Callee))
 }
 
 // close ends the invitation for the device, and rejects its pending requests.
-func (c *incoming) close(s *Step, n invitation.Notice) {
+func (c *incoming) close(s *Step, n protocol.Notice) {
 	conn := c.home.connection()
 	c.keepSentOutcome(&n)
-	c.exchange.answer(s, conn, &n, func(invitation.Request) (invitation.CallError, bool) {
+	c.exchange.answer(s, conn, &n, func(protocol.Request) (invitation.CallError, bool) {
 		return invitation.AlreadyEnd, true
 	})
-	s.toDevice(conn, &invitation.Down{Notice: &n})
+	s.toDevice(conn, &protocol.Down{Notice: &n})
 	if r := c.recipient(); r.End == invitation.RemoteIdle {
 		// The tombstone keeps the outcome, in case the caller connects again.
 		r.End = n.Remote

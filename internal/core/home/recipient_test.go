@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -35,12 +36,12 @@ const sceneTime = Time(time.Hour)
 func newScene(t *testing.T, login invitation.Login) *scene {
 	config := session.Config{Policy: session.Multi}.WithDefaults()
 	c := &scene{t: t, home: New(bob, &config, NewSenders(new(sync.Mutex))), id: sceneID}
-	c.facts.Invite = &invitation.Terms{
+	c.facts.Invite = &protocol.Terms{
 		ID: c.id, Caller: alice.User, Device: alice.Name, Callee: bob.User, Timers: config.Timers,
-		Adds: new(invitation.Addition),
+		Adds: new(protocol.Addition),
 	}
 	c.facts.Caller = facts.Place{Number: facts.LoginNumber(1), Node: there}
-	c.facts.Deadlines[invitation.Offering] = sceneTime.Add(config.Timers.NoResponse)
+	c.facts.Deadlines[protocol.Offering] = sceneTime.Add(config.Timers.NoResponse)
 	login.User, login.Device = bob.User, bob.Name
 	c.step(func(s *Step) { c.home.Connect(s, 1000, 1, 0, &login) })
 	return c
@@ -71,14 +72,14 @@ func (c *scene) sync(d facts.Decision) {
 	})
 }
 
-func (c *scene) request(kind invitation.Request) {
-	call := &invitation.Call{Request: kind, RequestID: 5, ID: c.id}
-	c.step(func(s *Step) { c.home.FromDevice(s, 1, &invitation.Up{Call: call}) })
+func (c *scene) request(kind protocol.Request) {
+	call := &protocol.Call{Request: kind, RequestID: 5, ID: c.id}
+	c.step(func(s *Step) { c.home.FromDevice(s, 1, &protocol.Up{Call: call}) })
 }
 
 func (c *scene) done(end invitation.RemoteState) {
 	word := &invitation.Word{ID: c.id, Side: invitation.Callee, Kind: invitation.WordDone, Remote: end}
-	c.step(func(s *Step) { c.home.FromDevice(s, 1, &invitation.Up{Word: word}) })
+	c.step(func(s *Step) { c.home.FromDevice(s, 1, &protocol.Up{Word: word}) })
 }
 
 // wantNotices checks the notices since its last call.
@@ -93,7 +94,7 @@ func (c *scene) wantNotices(want ...invitation.RemoteState) {
 func confirmTooLate(t *testing.T) *scene {
 	c := newScene(t, invitation.Login{Groups: true})
 	c.sync(facts.Decision{})
-	c.request(invitation.Accept)
+	c.request(protocol.Accept)
 	c.sync(facts.Decision{Answerer: bob.Name})
 	c.sync(unconfirmed)
 	c.facts.Confirmed = bob.Name
@@ -111,7 +112,7 @@ func TestLateConfirm(t *testing.T) {
 	})
 	t.Run("makes a logout wait for the report", func(t *testing.T) {
 		c := confirmTooLate(t)
-		if c.step(func(s *Step) { c.home.FromDevice(s, 1, &invitation.Up{Logout: true}) }); c.ended {
+		if c.step(func(s *Step) { c.home.FromDevice(s, 1, &protocol.Up{Logout: true}) }); c.ended {
 			t.Error("the connection ends before the report")
 		}
 		if c.done(invitation.RemoteFailure); !c.ended {
@@ -141,7 +142,7 @@ func TestLateConfirm(t *testing.T) {
 func TestOutcomeAfterAnUnreportedCommit(t *testing.T) {
 	c := newScene(t, invitation.Login{Groups: true})
 	c.sync(facts.Decision{})
-	c.request(invitation.Accept)
+	c.request(protocol.Accept)
 	c.facts.Confirmed = bob.Name
 	c.sync(facts.Decision{Answerer: bob.Name})
 	c.sync(facts.Decision{Answerer: bob.Name, GaveUp: true})
@@ -155,8 +156,8 @@ func TestOutcomeAfterARejectedRepetition(t *testing.T) {
 	c := newScene(t, invitation.Login{Words: []invitation.Word{seen}})
 	c.sync(facts.Decision{})
 	c.notices = nil
-	c.request(invitation.Accept)
-	c.request(invitation.Accept)
+	c.request(protocol.Accept)
+	c.request(protocol.Accept)
 	c.sync(facts.Decision{Answerer: bob.Name, Outcome: invitation.Refused})
 	c.wantNotices(invitation.RemoteRefused)
 }
@@ -165,7 +166,7 @@ func TestOutcomeAfterARejectedRepetition(t *testing.T) {
 func TestOutcomeBesideTheAnswerToAQuery(t *testing.T) {
 	seen := invitation.Word{ID: sceneID, Side: invitation.Callee, Kind: invitation.WordSeen}
 	c := newScene(t, invitation.Login{Groups: true, Words: []invitation.Word{seen}})
-	c.request(invitation.Query)
+	c.request(protocol.Query)
 	c.sync(canceled(invitation.CallerCanceled))
 	c.wantNotices(invitation.RemoteCanceled)
 }

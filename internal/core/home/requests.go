@@ -3,6 +3,7 @@ package home
 import (
 	"slices"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -47,7 +48,7 @@ func (h *Home) canAddOutgoing() bool {
 }
 
 // FromDevice handles a message from the device on a connection.
-func (h *Home) FromDevice(s *Step, conn uint64, up *invitation.Up) {
+func (h *Home) FromDevice(s *Step, conn uint64, up *protocol.Up) {
 	if conn != h.conn || h.place.Lost {
 		return
 	}
@@ -66,12 +67,12 @@ func (h *Home) FromDevice(s *Step, conn uint64, up *invitation.Up) {
 
 // report handles a report from the device about an invitation. An invitation that is unknown here was known to a lost
 // home, or to an earlier home of the device.
-func (h *Home) report(s *Step, up *invitation.Up) {
+func (h *Home) report(s *Step, up *protocol.Up) {
 	w := up.Word
 	if h.hasEnded(w.ID) {
 		e, _ := h.tombstones.find(w.ID)
 		n := e.notice(w.Side)
-		s.toDevice(h.conn, &invitation.Down{Notice: &n})
+		s.toDevice(h.conn, &protocol.Down{Notice: &n})
 		return
 	}
 	if w.Side == invitation.Caller {
@@ -103,23 +104,23 @@ func (h *Home) mayHaveSent(id invitation.ID) bool {
 }
 
 // request handles a request of the device's user.
-func (h *Home) request(s *Step, up *invitation.Up) {
+func (h *Home) request(s *Step, up *protocol.Up) {
 	call := up.Call
 	id := call.About(h.device.User, h.device.Name)
 	if h.hasEnded(id) {
 		side := invitation.Callee
-		if call.Request == invitation.Send || call.Request == invitation.Cancel {
+		if call.Request == protocol.Send || call.Request == protocol.Cancel {
 			side = invitation.Caller
 		}
 		e, _ := h.tombstones.find(id)
 		n := e.notice(side)
-		answerNow(s, h.conn, call, invitation.Answer{Error: invitation.AlreadyEnd, ID: id, Notice: &n})
+		answerNow(s, h.conn, call, protocol.Answer{Error: invitation.AlreadyEnd, ID: id, Notice: &n})
 		return
 	}
 	_, sent := h.findOutgoing(id)
 	c := h.find(id)
 	switch {
-	case call.Request == invitation.Send && !sent:
+	case call.Request == protocol.Send && !sent:
 		counted, a := h.checkSend(s.Now, call, h.senders)
 		if a.Error != invitation.OK {
 			answerNow(s, h.conn, call, a)
@@ -139,19 +140,19 @@ func (h *Home) request(s *Step, up *invitation.Up) {
 	case h.mustHold(s.Now, call):
 		h.hold(s, call)
 	default:
-		answerNow(s, h.conn, call, invitation.Answer{Error: invitation.NotFound, ID: id})
-		if call.Request == invitation.Query {
+		answerNow(s, h.conn, call, protocol.Answer{Error: invitation.NotFound, ID: id})
+		if call.Request == protocol.Query {
 			s.Out[len(s.Out)-1].Unknown = &h.device
 		}
 	}
 }
 
 // isReply reports whether a request is the callee's reply to an invitation.
-func isReply(r invitation.Request) bool { return r == invitation.Accept || r == invitation.Refuse }
+func isReply(r protocol.Request) bool { return r == protocol.Accept || r == protocol.Refuse }
 
 // validSend reports whether the fields of a send are valid.
-func (h *Home) validSend(call *invitation.Call) bool {
-	terms := invitation.Terms{
+func (h *Home) validSend(call *protocol.Call) bool {
+	terms := protocol.Terms{
 		Caller: h.device.User, Callee: call.Callee,
 		Content: call.Content, ChannelID: call.ChannelID, Timers: call.Timers,
 	}
@@ -161,7 +162,7 @@ func (h *Home) validSend(call *invitation.Call) bool {
 
 // forward passes a message from the device to the invitation, which is created if it does not exist. counted is set for
 // a send that has been counted toward the send rate.
-func (h *Home) forward(s *Step, id invitation.ID, up *invitation.Up, counted bool) {
+func (h *Home) forward(s *Step, id invitation.ID, up *protocol.Up, counted bool) {
 	i, known := h.findOutgoing(id)
 	if !known {
 		ended := up.Word != nil && up.Word.Kind == invitation.WordDone

@@ -3,6 +3,7 @@ package home
 import (
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -20,7 +21,7 @@ func (h *Home) StandIn(s *Step, id invitation.ID, allowed bool) {
 // standInAt returns when the invitation confirms the accept itself; 0: never.
 func (v *Invitation) standInAt() Time {
 	undecided := v.asking() || v.heldUntil != 0 || v.readClaims().confirmed != ""
-	if !v.standsIn || undecided || v.state.Stage != invitation.Accepting {
+	if !v.standsIn || undecided || v.state.Stage != protocol.Accepting {
 		return 0
 	}
 	return max(v.state.Deadline.Add(standInDelay-v.facts.Invite.Timers.AcceptWindow), 1)

@@ -4,12 +4,14 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/session"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // Time is a point on the clock of the node that runs the machine.
-type Time = invitation.Time
+type Time = mono.Time
 
 // MaxPause is how long a process may be suspended before its homes must verify where their devices are connected.
 const MaxPause = 500 * time.Millisecond
@@ -101,7 +103,7 @@ type Effect struct {
 	Message *facts.Message // send it to its node, possibly this one
 
 	Conn     uint64 // the connection for ToDevice; a closed one drops it
-	ToDevice *invitation.Down
+	ToDevice *protocol.Down
 	// Unknown is set if ToDevice is the answer to a query of this device about an invitation that its home does not know.
 	// Other devices of the user may know it.
 	Unknown *facts.Device
@@ -112,7 +114,7 @@ type Effect struct {
 	// Expired is the outcome of an invitation, if the callee's home may be the only one that knows it. Either the home has
 	// ended the invitation because the caller's node is lost, or the invitation was accepted and the caller's side has not
 	// acknowledged that.
-	Expired *invitation.View
+	Expired *protocol.View
 
 	// Ask is a question for the stored outcome. The host passes the answer to ReceiveStored of the machine that has asked.
 	Ask *Question
@@ -131,8 +133,8 @@ type ToInvitation struct {
 	ID         invitation.ID
 	Create     bool // create the invitation if it does not exist
 	Caller     Caller
-	Facts      *facts.Facts   // what the home reports for the device; nil: nothing
-	FromDevice *invitation.Up // nil: nothing
+	Facts      *facts.Facts // what the home reports for the device; nil: nothing
+	FromDevice *protocol.Up // nil: nothing
 	// Left is set if the device is connected to another node. The device recreates the invitation there, unless the
 	// invitation has ended.
 	Left bool
@@ -159,7 +161,7 @@ type ToHome struct {
 }
 
 // toDevice sends a message to a connection. If conn is 0, the message is dropped.
-func (s *Step) toDevice(conn uint64, d *invitation.Down) {
+func (s *Step) toDevice(conn uint64, d *protocol.Down) {
 	if conn == 0 {
 		return
 	}
@@ -167,21 +169,21 @@ func (s *Step) toDevice(conn uint64, d *invitation.Down) {
 }
 
 // notify sends a notice to a connection.
-func (s *Step) notify(conn uint64, n *invitation.Notice) {
+func (s *Step) notify(conn uint64, n *protocol.Notice) {
 	m := &struct { // one allocation instead of two, as in answer: these are most allocations of a call
-		invitation.Down
-		notice invitation.Notice
+		protocol.Down
+		notice protocol.Notice
 	}{notice: *n}
 	m.Notice = &m.notice
 	s.toDevice(conn, &m.Down)
 }
 
 // answer sends an answer with a notice to a connection.
-func (s *Step) answer(conn uint64, a *invitation.Answer, n *invitation.Notice) {
+func (s *Step) answer(conn uint64, a *protocol.Answer, n *protocol.Notice) {
 	m := &struct {
-		invitation.Down
-		answer invitation.Answer
-		notice invitation.Notice
+		protocol.Down
+		answer protocol.Answer
+		notice protocol.Notice
 	}{answer: *a, notice: *n}
 	m.Answer = &m.answer
 	m.answer.Notice = &m.notice

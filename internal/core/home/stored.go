@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/strength"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -42,7 +43,7 @@ type Stored struct {
 
 // isAbout reports whether the outcome can belong to these terms. A send key that is used again gives the same id to
 // another call.
-func (a *Stored) isAbout(t *invitation.Terms) bool {
+func (a *Stored) isAbout(t *protocol.Terms) bool {
 	return t != nil && a.Callee == t.Callee && a.ChannelID == t.ChannelID
 }
 
@@ -136,7 +137,7 @@ func (v *Invitation) adoptAccept(s *Step, name invitation.Device) {
 	// A device that knows the invitation speaks for itself. The stored accept may belong to an earlier use of the key.
 	hasEnd := r.End != invitation.RemoteIdle
 	switch {
-	case r.Reply == invitation.Refuse, r.Reply == invitation.Accept && hasEnd:
+	case r.Reply == protocol.Refuse, r.Reply == protocol.Accept && hasEnd:
 		return
 	case r.Seen && !hasEnd && s.View.Members.Reach(r.Place):
 		return
@@ -184,7 +185,7 @@ func (v *Invitation) prefersStored(own facts.Decision) bool {
 // endedElsewhere reports whether another node has stored the outcome s or a stronger outcome, and so reports it.
 func (v *Invitation) endedElsewhere(s *facts.State) bool {
 	q := v.inquiry
-	if q == nil || s.Stage != invitation.Ended {
+	if q == nil || s.Stage != protocol.Ended {
 		return false
 	}
 	same := q.adopted && q.found.Outcome == s.Outcome

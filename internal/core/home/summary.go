@@ -6,15 +6,16 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // Summary is the state of an invitation, for metrics, events and the API.
 type Summary struct {
-	View   invitation.View // Terms is nil until the send is known, was counted, and can no longer be rejected
-	First  bool            // the device sent it to this home first
-	Asking bool            // it was recreated, and waits for the facts of the callee's side
-	Final  bool            // the outcome can no longer change
+	View   protocol.View // Terms is nil until the send is known, was counted, and can no longer be rejected
+	First  bool          // the device sent it to this home first
+	Asking bool          // it was recreated, and waits for the facts of the callee's side
+	Final  bool          // the outcome can no longer change
 	// Guessed is set if the devices' reports or the stored outcome show that another node has decided the outcome. That
 	// node sends the true outcome to the back end, and this node must not replace it.
 	Guessed       bool
@@ -33,15 +34,15 @@ type Summary struct {
 // setTimes derives the times from the deadlines. A stage began at its deadline minus its duration.
 func (s *Summary) setTimes(v *Invitation) {
 	f, t := &v.facts, &v.facts.Invite.Timers
-	began := func(stage invitation.Stage, lasts time.Duration) Time {
+	began := func(stage protocol.Stage, lasts time.Duration) Time {
 		if f.Deadlines[stage] == 0 {
 			return 0
 		}
 		return f.Deadlines[stage].Add(-lasts)
 	}
-	s.Sent = began(invitation.Offering, t.NoResponse)
-	s.Rang = began(invitation.Ringing, t.Expire)
-	s.Accepted = began(invitation.Accepting, t.AcceptWindow)
+	s.Sent = began(protocol.Offering, t.NoResponse)
+	s.Rang = began(protocol.Ringing, t.Expire)
+	s.Accepted = began(protocol.Accepting, t.AcceptWindow)
 	if v.readClaims().rang {
 		s.Rang = 0
 	}
@@ -74,7 +75,7 @@ func (v *Invitation) calleeSilent() bool { return len(v.facts.Recipients) == 0 &
 func (v *Invitation) awaitsFirstRing() bool {
 	f := &v.facts
 	switch {
-	case v.state.Stage != invitation.Offering, v.readClaims().confirmed != "":
+	case v.state.Stage != protocol.Offering, v.readClaims().confirmed != "":
 		return false
 	case f.Cancel != invitation.NoReason, f.CallerEnd != invitation.LocalIdle:
 		return false
@@ -88,7 +89,7 @@ func (v *Invitation) awaitsFirstRing() bool {
 // confirmed an accept, the outcome can still change to "accepted" until that device or the accepting device has
 // reported its outcome.
 func (v *Invitation) final(s *facts.State) bool {
-	if s.Stage != invitation.Ended || v.asking() {
+	if s.Stage != protocol.Ended || v.asking() {
 		return s.Outcome == invitation.Accepted
 	}
 	if s.Answerer == "" || s.Final {
@@ -110,10 +111,10 @@ func (v *Invitation) acceptedElsewhere() bool {
 	})
 }
 
-// unattended returns [invitation.View.Unattended].
+// unattended returns [protocol.View.Unattended].
 func (v *Invitation) unattended(s *facts.State) bool {
 	f := &v.facts
-	failed := s.Stage == invitation.Ended && s.Outcome != invitation.Accepted && s.Outcome != invitation.Forgotten
+	failed := s.Stage == protocol.Ended && s.Outcome != invitation.Accepted && s.Outcome != invitation.Forgotten
 	// A confirm may arrive after a cancel. It must not change the result, which the history already has.
 	if failed && f.Confirmed != "" && s.Outcome != invitation.Canceled {
 		return true
@@ -121,7 +122,7 @@ func (v *Invitation) unattended(s *facts.State) bool {
 	if v.refusedGroup(s) {
 		return true
 	}
-	if r := f.Find(invitation.Agent); r == nil || !r.Busy || r.Reply != invitation.Accept {
+	if r := f.Find(invitation.Agent); r == nil || !r.Busy || r.Reply != protocol.Accept {
 		return false
 	}
 	canceled := failed && s.Answerer == "" && s.Reason != invitation.AnsweredElsewhere
@@ -134,7 +135,7 @@ func (v *Invitation) Facts() *facts.Facts { return &v.facts }
 // Summary returns the current state.
 func (v *Invitation) Summary() Summary {
 	s := v.supportedState()
-	endedWithoutAccept := s.Stage == invitation.Ended && s.Outcome != invitation.Accepted
+	endedWithoutAccept := s.Stage == protocol.Ended && s.Outcome != invitation.Accepted
 	reportedElsewhere := false
 	if endedWithoutAccept {
 		reportedElsewhere = v.endedFirst || v.acceptedElsewhere()
@@ -154,7 +155,7 @@ func (v *Invitation) Summary() Summary {
 	sum.View.CalleeProfile = v.facts.CalleeProfile(s.Answerer)
 	sum.View.Unattended = v.unattended(&s)
 	sum.View.Settled = v.settled
-	sum.View.CalleeOffline = s.Stage == invitation.Offering && sum.CalleeOffline
+	sum.View.CalleeOffline = s.Stage == protocol.Offering && sum.CalleeOffline
 	if s.Answerer != "" {
 		sum.View.Response = v.facts.Recipient(s.Answerer).Response
 	}

@@ -1,6 +1,9 @@
 package home
 
-import "github.com/ringfleet/ringfleet/invitation"
+import (
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/invitation"
+)
 
 // tombstones remember the last invitations that have ended, so that late messages do not recreate them. The zero value
 // is empty.
@@ -21,8 +24,8 @@ type tombstone struct {
 
 // notice returns the outcome for a device that may have missed it. That is the outcome with which the home ended the
 // invitation, or else "forgotten".
-func (e tombstone) notice(side invitation.Side) invitation.Notice {
-	n := invitation.ForgottenNotice(e.id, side)
+func (e tombstone) notice(side invitation.Side) protocol.Notice {
+	n := protocol.ForgottenNotice(e.id, side)
 	if side == invitation.Callee && e.reason != invitation.NoReason {
 		if ended := endedNotice(e.id, e.reason); ended.Remote == e.end {
 			n.Remote = ended.Remote

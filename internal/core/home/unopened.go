@@ -3,6 +3,7 @@ package home
 import (
 	"slices"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -13,7 +14,7 @@ import (
 // unopenedCall is a settled invitation to a group call that the device has accepted, and that no leg has used.
 type unopenedCall struct {
 	id    invitation.ID
-	terms *invitation.Terms
+	terms *protocol.Terms
 	login loginNumber // only the login that has accepted may use the terms
 	until Time
 }
@@ -30,7 +31,7 @@ func (c *incoming) keepUnopened(now Time) {
 }
 
 // unopenedTerms returns the terms that keepUnopened has kept for an invitation, or nil.
-func (h *Home) unopenedTerms(id invitation.ID) *invitation.Terms {
+func (h *Home) unopenedTerms(id invitation.ID) *protocol.Terms {
 	for _, u := range h.readLazy().unopened {
 		if u.id == id && h.isOwnLogin(u.login) {
 			return u.terms

@@ -3,6 +3,7 @@ package home
 import (
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -28,19 +29,19 @@ func (h *Home) awaitsReports(now Time) bool { return now < h.readLazy().reportsU
 
 // askReport asks the device for its report on an invitation.
 func (h *Home) askReport(s *Step, id invitation.ID, side invitation.Side) {
-	s.toDevice(h.connection(), &invitation.Down{Retell: &invitation.Retell{ID: id, Side: side}})
+	s.toDevice(h.connection(), &protocol.Down{Retell: &protocol.Retell{ID: id, Side: side}})
 }
 
 // postpone answers a request about an invitation that the device has not reported yet. The device then sends its report
 // and repeats the request.
-func (h *Home) postpone(s *Step, call *invitation.Call) {
-	if call.Request != invitation.Cancel {
+func (h *Home) postpone(s *Step, call *protocol.Call) {
+	if call.Request != protocol.Cancel {
 		h.askReport(s, call.ID, invitation.Callee)
 	}
 	if !isReply(call.Request) && h.mayHaveSent(call.ID) {
 		h.askReport(s, call.ID, invitation.Caller)
 	}
-	answerNow(s, h.conn, call, invitation.Answer{Error: invitation.Unavailable, ID: call.ID, RetryAfter: unreportedWait})
+	answerNow(s, h.conn, call, protocol.Answer{Error: invitation.Unavailable, ID: call.ID, RetryAfter: unreportedWait})
 }
 
 // checkReported updates whether the device may have this invitation without having reported it, and asks the device

@@ -7,11 +7,12 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // Time is a point on the node's clock.
-type Time = invitation.Time
+type Time = mono.Time
 
 const (
 	// renewEvery is how often a node asks each member for a renewal.
@@ -114,7 +115,7 @@ func (t *Table) SetMembers(members facts.Members) {
 		if members.Has(p.member) {
 			p.lostAt = 0
 		} else {
-			p.lostAt = invitation.Earliest(p.lostAt, t.config.Now())
+			p.lostAt = mono.Earliest(p.lostAt, t.config.Now())
 		}
 	}
 	for _, m := range members {

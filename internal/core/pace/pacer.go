@@ -6,11 +6,12 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // Time is a point on the node's clock.
-type Time = invitation.Time
+type Time = mono.Time
 
 // Config connects a [Pacer] to its node. All fields are required. No function may block or call the pacer before it
 // returns.

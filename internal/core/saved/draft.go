@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 )
 
 // Run names one process of a node.
@@ -21,7 +21,7 @@ type DraftKey struct {
 }
 
 // SubjectOf returns the [DraftKey.Subject] of a call_ended or member_left. A call keeps it when it becomes a group.
-func SubjectOf(e *invitation.Event) string {
+func SubjectOf(e *protocol.Event) string {
 	text := fmt.Appendf(nil, "%s\n%s\n%s", e.ID, e.Caller, e.Callee)
 	if e.Member != nil {
 		text = fmt.Appendf(text, "\n%s\n%d", e.Member.User, e.Member.Stay)
@@ -34,7 +34,7 @@ func SubjectOf(e *invitation.Event) string {
 // heartbeat of its run, so the draft of an undisturbed call is written only once.
 type Draft struct {
 	Key   DraftKey
-	Event *invitation.Event
+	Event *protocol.Event
 	Taken time.Time // when Event was true, by the clock of this process
 	// Talking means that the talk time is growing, and Staying that the length of a member's stay is.
 	Talking, Staying bool
@@ -58,7 +58,7 @@ func (d *Draft) Valid() bool {
 }
 
 // After returns the draft's event after its call has gone on unchanged for some time.
-func (d *Draft) After(elapsed time.Duration) *invitation.Event {
+func (d *Draft) After(elapsed time.Duration) *protocol.Event {
 	e := *d.Event
 	e.CallEnd = new(*e.CallEnd)
 	talk := &e.CallEnd.Talk
@@ -89,7 +89,7 @@ func (d *Draft) mediaAfter(user uint8, media *time.Duration, elapsed time.Durati
 }
 
 // TalkOf returns the talk time in the event of a draft.
-func TalkOf(e *invitation.Event) time.Duration {
+func TalkOf(e *protocol.Event) time.Duration {
 	if e.Member != nil {
 		return e.Member.Together.Talk
 	}
@@ -101,6 +101,6 @@ type Settlement struct {
 	Wait time.Duration // how long no node must have had a call
 	Now  time.Time     // the time of the events
 	// Sinks returns the backlogs that get an event, and Age is how long it may wait there.
-	Sinks func(*invitation.Event) []string
+	Sinks func(*protocol.Event) []string
 	Age   time.Duration
 }

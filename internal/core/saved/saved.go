@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -19,7 +20,7 @@ type Key struct {
 // Event is an event in a backlog.
 type Event struct {
 	Key   Key
-	Event *invitation.Event // nil if this version cannot read the event
+	Event *protocol.Event // nil if this version cannot read the event
 	// Held means that the node which saves the event still has it in memory, and delivers it from there.
 	Held bool
 	// Failures is the value of the event's last [Retry]. Add ignores it.
@@ -104,7 +105,7 @@ type Members interface {
 }
 
 // UsersOf returns the users whom an event names.
-func UsersOf(e *invitation.Event) []invitation.User {
+func UsersOf(e *protocol.Event) []invitation.User {
 	users := []invitation.User{e.Caller, e.Callee}
 	if c := e.GroupCall; c != nil {
 		users = append(users, c.Caller, c.Callee)

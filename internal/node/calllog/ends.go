@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -33,7 +34,7 @@ type ends struct {
 }
 
 // ToDevice notes a message to a device. Call it before the device can receive the message.
-func (l *Log) ToDevice(conn uint64, down *invitation.Down) {
+func (l *Log) ToDevice(conn uint64, down *protocol.Down) {
 	n := down.Notice
 	if down.Answer != nil {
 		n = down.Answer.Notice

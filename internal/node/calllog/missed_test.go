@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -266,7 +267,7 @@ func (h *deaf) Dial(ctx context.Context, login invitation.Login, r client.Receiv
 	return h.Carrier.Dial(ctx, login, h)
 }
 
-func (h *deaf) Receive(down invitation.Down) {
+func (h *deaf) Receive(down protocol.Down) {
 	if down.Notice == nil || down.Notice.Side != invitation.Callee {
 		h.Receiver.Receive(down)
 	}

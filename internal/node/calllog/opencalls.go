@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -25,7 +26,7 @@ type openCall struct {
 }
 
 // openKeyOf returns the open call that an invitation begins, and reports whether there is one.
-func openKeyOf(t *invitation.Terms) (openKey, bool) {
+func openKeyOf(t *protocol.Terms) (openKey, bool) {
 	if t.Group == "" || t.Adds == nil || t.Adds.Roster == nil {
 		return openKey{}, false
 	}
@@ -33,7 +34,7 @@ func openKeyOf(t *invitation.Terms) (openKey, bool) {
 }
 
 // Add notes an invitation on this node. It may be called again for the same invitation.
-func (o *OpenCalls) Add(t *invitation.Terms) {
+func (o *OpenCalls) Add(t *protocol.Terms) {
 	key, ok := openKeyOf(t)
 	if !ok {
 		return
@@ -55,7 +56,7 @@ func (o *OpenCalls) Add(t *invitation.Terms) {
 }
 
 // Remove notes that an invitation has left this node.
-func (o *OpenCalls) Remove(t *invitation.Terms) {
+func (o *OpenCalls) Remove(t *protocol.Terms) {
 	key, ok := openKeyOf(t)
 	if !ok {
 		return
@@ -70,7 +71,7 @@ func (o *OpenCalls) Remove(t *invitation.Terms) {
 }
 
 // Complete returns t, or a copy whose roster also has the other callees of its open call.
-func (o *OpenCalls) Complete(t *invitation.Terms) *invitation.Terms {
+func (o *OpenCalls) Complete(t *protocol.Terms) *protocol.Terms {
 	key, ok := openKeyOf(t)
 	if !ok {
 		return t

@@ -18,6 +18,7 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/internal/load/pushmock"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
@@ -262,11 +263,11 @@ func (v *vanishing) Dial(ctx context.Context, login invitation.Login, r client.R
 	return v, err
 }
 
-func (v *vanishing) Say(up invitation.Up) error {
+func (v *vanishing) Say(up protocol.Up) error {
 	if v.gone.Load() {
 		return nil
 	}
-	v.gone.Store(up.Call != nil && up.Call.Request == invitation.Accept)
+	v.gone.Store(up.Call != nil && up.Call.Request == protocol.Accept)
 	return v.Link.Say(up)
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc/busycause"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
@@ -80,7 +81,7 @@ const maxCallBusy = 70 * time.Second
 
 // causesOf returns what the directory can tell without the device's home. Only a call lets some callers through, and
 // only the device's own Busy has a response or lasts long.
-func causesOf(b facts.Busy, now invitation.Time) []string {
+func causesOf(b facts.Busy, now mono.Time) []string {
 	switch {
 	case b.Except != "", b.With != "":
 		return []string{busycause.Call}

@@ -14,8 +14,8 @@ import (
 	"github.com/ringfleet/ringfleet/actors/homes"
 	"github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/saved"
-	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/store"
 )
 
@@ -49,11 +49,11 @@ type Config struct {
 	NotSaving  func() []string
 	ReturnTime time.Duration // see [call.Config.ReturnTime]
 
-	Event      func(*call.Draft) *invitation.Event
-	Sinks      func(*invitation.Event) []string
+	Event      func(*call.Draft) *protocol.Event
+	Sinks      func(*protocol.Event) []string
 	BacklogAge time.Duration
 	// Settled is called with each end that only a draft has reported.
-	Settled func(*invitation.Event)
+	Settled func(*protocol.Event)
 
 	WallClock func() time.Time
 	Logger    *slog.Logger

@@ -10,6 +10,7 @@ import (
 	"github.com/ringfleet/ringfleet/actors/homes"
 	"github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/saved"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -39,7 +40,7 @@ type written struct {
 // shape has the values of a draft that can change, apart from its times.
 type shape struct {
 	reason                            invitation.CallEndReason
-	media                             invitation.MediaResult
+	media                             protocol.MediaResult
 	oneSided, group, talking, staying bool
 	troubles                          uint8 // how many the apps have reported; their other figures are not worth a write
 	hearing                           uint8
@@ -107,7 +108,7 @@ func (s *Saver) round(ctx context.Context) error {
 
 // prepareRound returns a function that recognizes the drafts that an erasure may have deleted. Their calls go on, and
 // the other members still need their records.
-func (s *Saver) prepareRound(ctx context.Context) (namesErased func(*invitation.Event) bool, err error) {
+func (s *Saver) prepareRound(ctx context.Context) (namesErased func(*protocol.Event) bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	if s.config.SameName && !s.disowned {
@@ -134,7 +135,7 @@ func (s *Saver) noteSuspension() {
 
 // save brings the drafts of some devices up to date. The function `missing` reports whether the store may have lost a
 // draft, which is then written even if it is unchanged. That function may be nil.
-func (s *Saver) save(ctx context.Context, devices []facts.Device, missing func(*invitation.Event) bool) error {
+func (s *Saver) save(ctx context.Context, devices []facts.Device, missing func(*protocol.Event) bool) error {
 	for batch := range slices.Chunk(devices, batchSize) {
 		if err := s.saveBatch(ctx, batch, missing); err != nil {
 			return err
@@ -149,7 +150,7 @@ type changes struct {
 	closed []saved.DraftKey
 }
 
-func (s *Saver) saveBatch(ctx context.Context, devices []facts.Device, missing func(*invitation.Event) bool) error {
+func (s *Saver) saveBatch(ctx context.Context, devices []facts.Device, missing func(*protocol.Event) bool) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	found, err := s.config.Homes.Drafts(ctx, devices)
@@ -186,7 +187,7 @@ func (s *Saver) saveBatch(ctx context.Context, devices []facts.Device, missing f
 // compare adds the writes for one device to c, and returns what the store has after them. Until then the changed drafts
 // count as unknown, because a write that fails may still have reached the store.
 func (s *Saver) compare(
-	device facts.Device, found *homes.Drafts, missing func(*invitation.Event) bool, c *changes,
+	device facts.Device, found *homes.Drafts, missing func(*protocol.Event) bool, c *changes,
 ) (after []written) {
 	known := s.watched[device]
 	for _, from := range found.Drafts {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/node/replication"
 	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
 	"github.com/ringfleet/ringfleet/internal/peer/replica"
@@ -47,7 +48,7 @@ func decodeEvent(data []byte, age time.Duration) (*events.Undelivered, error) {
 }
 
 // Backup implements events.Peers. It prefers a node in another zone.
-func (c *copies) Backup(e *invitation.Event) string {
+func (c *copies) Backup(e *protocol.Event) string {
 	if c.group.HasZone() {
 		if name := c.choose(e, func(name string) bool { return c.group.Apart(c.config.Self, name) }); name != "" {
 			return name
@@ -57,7 +58,7 @@ func (c *copies) Backup(e *invitation.Event) string {
 }
 
 // choose returns a node that suits, or "". It prefers the callee's owner, which receives the outcome anyway.
-func (c *copies) choose(e *invitation.Event, suits func(name string) bool) string {
+func (c *copies) choose(e *protocol.Event, suits func(name string) bool) string {
 	if name, _ := c.peers.Owner(e.Callee); suits(name) {
 		return name
 	}

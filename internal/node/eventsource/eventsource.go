@@ -12,6 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/node/peers"
 	"github.com/ringfleet/ringfleet/internal/node/replication"
 	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
@@ -110,7 +111,7 @@ func (s *Source) Happened(kind invitation.EventKind, stage homes.Stage, final bo
 	}
 	v, terms := stage.View, stage.View.Terms
 	s.questions.begun(terms.ID)
-	e := &invitation.Event{
+	e := &protocol.Event{
 		Kind: kind, ID: terms.ID, At: s.config.WallClock().UnixMicro(), Caller: terms.Caller,
 		CallerDevice: terms.CallerDevice(),
 		Callee:       terms.Callee, CalleeDevice: v.Chosen, ChannelID: terms.ChannelID, Group: terms.Group,
@@ -123,7 +124,7 @@ func (s *Source) Happened(kind invitation.EventKind, stage homes.Stage, final bo
 	}
 	if terms.Adds != nil {
 		if g := ticket.ParseGroup(terms.Adds.Seats); g != nil {
-			e.GroupCall = &invitation.GroupCall{ID: g.ID, Caller: g.Caller, Callee: g.Callee}
+			e.GroupCall = &protocol.GroupCall{ID: g.ID, Caller: g.Caller, Callee: g.Callee}
 		}
 	}
 	if r := outcomes.RosterOf(terms); r != nil {
@@ -170,8 +171,8 @@ func (s *Source) CallEnded(c *call.Ended) {
 	}
 }
 
-func (s *Source) callEvent(c *call.Ended) *invitation.Event {
-	e := &invitation.Event{
+func (s *Source) callEvent(c *call.Ended) *protocol.Event {
+	e := &protocol.Event{
 		Kind: invitation.EventCallEnded, ID: c.ID, At: s.config.WallClock().UnixMicro(),
 		Caller: c.Caller.User, CallerDevice: c.Caller.Name, Callee: c.Callee.User, CalleeDevice: c.Callee.Name,
 		CallEnd: s.shownEnd(c.End), OneSided: c.OneSided, Recovered: c.Recovered,
@@ -180,7 +181,7 @@ func (s *Source) callEvent(c *call.Ended) *invitation.Event {
 		CallerMediaTime: c.CallerMediaTime, CalleeMediaTime: c.CalleeMediaTime,
 	}
 	if c.Group {
-		e.GroupCall = &invitation.GroupCall{ID: e.ID, Caller: e.Caller, Callee: e.Callee}
+		e.GroupCall = &protocol.GroupCall{ID: e.ID, Caller: e.Caller, Callee: e.Callee}
 	}
 	return e
 }
@@ -192,13 +193,13 @@ func (s *Source) MemberChanged(m *call.MemberEvent) {
 	}
 }
 
-func (s *Source) memberEvent(m *call.MemberEvent) *invitation.Event {
+func (s *Source) memberEvent(m *call.MemberEvent) *protocol.Event {
 	c := &m.Call
-	e := &invitation.Event{
+	e := &protocol.Event{
 		Kind: invitation.EventMemberJoined, ID: c.ID, At: s.config.WallClock().UnixMicro(), Caller: c.Caller,
 		Callee: c.Callee, ChannelID: c.ChannelID, Video: c.Video,
-		GroupCall: &invitation.GroupCall{ID: c.ID, Caller: c.Caller, Callee: c.Callee},
-		Member: &invitation.MemberChange{
+		GroupCall: &protocol.GroupCall{ID: c.ID, Caller: c.Caller, Callee: c.Callee},
+		Member: &protocol.MemberChange{
 			User: m.Member.User, Device: m.Member.Name, Name: m.Name, Stay: m.Stay, Invitation: m.Invitation,
 			Removed: m.Removed, Last: m.Last,
 		},
@@ -207,7 +208,7 @@ func (s *Source) memberEvent(m *call.MemberEvent) *invitation.Event {
 		e.Kind, e.Media = invitation.EventMemberLeft, m.Quality.Media
 		e.CallEnd, e.Estimated = s.shownEnd(*m.End), m.Estimated
 		e.Correction, e.Unconfirmed = m.Quality.Correction, m.Quality.Unconfirmed
-		e.Member.Together = &invitation.Together{Talk: m.Together, Estimated: m.Quality.Estimated}
+		e.Member.Together = &protocol.Together{Talk: m.Together, Estimated: m.Quality.Estimated}
 		e.Member.Quality, e.Member.MediaTime = m.MediaQuality, m.MediaTime
 		if m.Met != nil {
 			e.MemberHashes = outcomes.MemberHashes(c.ID, *m.Met)
@@ -217,7 +218,7 @@ func (s *Source) memberEvent(m *call.MemberEvent) *invitation.Event {
 }
 
 // DraftEvent returns the event of a draft, without emitting it.
-func (s *Source) DraftEvent(d *call.Draft) (e *invitation.Event) {
+func (s *Source) DraftEvent(d *call.Draft) (e *protocol.Event) {
 	if d.Member != nil {
 		e = s.memberEvent(d.Member)
 	} else {
@@ -228,7 +229,7 @@ func (s *Source) DraftEvent(d *call.Draft) (e *invitation.Event) {
 }
 
 // shownEnd removes the text of a hang-up, unless events may have the texts of users.
-func (s *Source) shownEnd(end invitation.CallEnd) *invitation.CallEnd {
+func (s *Source) shownEnd(end protocol.CallEnd) *protocol.CallEnd {
 	if !s.config.Events.Content {
 		end.Text = ""
 	}

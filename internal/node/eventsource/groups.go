@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -70,9 +71,9 @@ func (s *Source) lookUpGroup(k groupKey, retries int) {
 }
 
 // groupEvent returns the event of a group, nil if one of its invitations has not ended.
-func (s *Source) groupEvent(g *apipb.Group) *invitation.Event {
+func (s *Source) groupEvent(g *apipb.Group) *protocol.Event {
 	var decisive *apipb.Invitation
-	result := new(invitation.GroupResult)
+	result := new(protocol.GroupResult)
 	var sequel outcomes.Sequel
 	for _, i := range g.GetInvitations() {
 		sequel.Team = append(sequel.Team, *rpc.Outcome(i))
@@ -88,7 +89,7 @@ func (s *Source) groupEvent(g *apipb.Group) *invitation.Event {
 		if err != nil || i.GetStage() != apipb.Stage_STAGE_ENDED {
 			return nil
 		}
-		result.Callees = append(result.Callees, invitation.CalleeResult{
+		result.Callees = append(result.Callees, protocol.CalleeResult{
 			ID: id, Callee: invitation.User(i.GetCallee()), CalleeDevice: invitation.Device(i.GetCalleeDevice()),
 			Outcome: invitation.Outcome(i.GetOutcome()), Local: invitation.LocalState(i.GetLocalState()),
 			Code: invitation.LocalError(i.GetLocalError()), Reason: invitation.Reason(i.GetReason()),
@@ -103,7 +104,7 @@ func (s *Source) groupEvent(g *apipb.Group) *invitation.Event {
 		return nil
 	}
 	o := rpc.Outcome(decisive)
-	return &invitation.Event{
+	return &protocol.Event{
 		Kind: invitation.EventGroupEnded, ID: o.ID, At: s.config.WallClock().UnixMicro(),
 		Caller: invitation.User(g.GetCaller()), CallerDevice: invitation.Device(decisive.GetCallerDevice()),
 		Callee: invitation.User(decisive.GetCallee()), CalleeDevice: invitation.Device(decisive.GetCalleeDevice()),

@@ -7,6 +7,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
@@ -104,7 +105,7 @@ func (s *Source) lookUpUnsent(q *question, retries int) {
 		return
 	}
 	if s.questions.take(q) && err != nil {
-		s.stream.Emit(&invitation.Event{
+		s.stream.Emit(&protocol.Event{
 			Kind: invitation.EventEnded, ID: q.ID, At: s.config.WallClock().UnixMicro(),
 			Caller: q.Caller, CallerDevice: q.Device, Callee: q.Callee, ChannelID: q.ChannelID, Video: q.Video,
 			Outcome: invitation.Forgotten, Local: invitation.LocalIdle, Recovered: true, Group: q.Group,

@@ -3,6 +3,7 @@ package observe
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -43,7 +44,7 @@ func NewCalls() *Calls {
 }
 
 // Ended counts the end of a call. Its duration counts only if it is verified, because a device can report any duration.
-func (m *Calls) Ended(end invitation.CallEnd, verified bool) {
+func (m *Calls) Ended(end protocol.CallEnd, verified bool) {
 	m.ended.WithLabelValues(end.Reason.String()).Inc()
 	if verified {
 		m.talk.Observe(end.Talk.Seconds())
@@ -51,7 +52,7 @@ func (m *Calls) Ended(end invitation.CallEnd, verified bool) {
 }
 
 // MemberChanged counts a user who has left a group call or, if end is nil, has joined it.
-func (m *Calls) MemberChanged(end *invitation.CallEnd, removed bool) {
+func (m *Calls) MemberChanged(end *protocol.CallEnd, removed bool) {
 	change := "left"
 	switch {
 	case end == nil:

@@ -9,13 +9,14 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/ringfleet/ringfleet/actors/homes"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // Invitations counts and times invitations. It implements [homes.Observer] and
 // [prometheus.Collector]; its methods are safe for concurrent use and do not block.
 type Invitations struct {
-	live     [invitation.Stages]atomic.Int64
+	live     [protocol.Stages]atomic.Int64
 	sent     prometheus.Counter
 	resumed  prometheus.Counter
 	ended    *prometheus.CounterVec
@@ -67,18 +68,18 @@ func (m *Invitations) StageReached(s homes.Stage) {
 	m.live[s.View.Stage].Add(1)
 	took := s.Now.Sub(s.Since).Seconds()
 	switch s.View.Stage {
-	case invitation.Ringing:
+	case protocol.Ringing:
 		m.setUp.Observe(took)
-	case invitation.Accepting:
-		if s.From == invitation.Ringing {
+	case protocol.Accepting:
+		if s.From == protocol.Ringing {
 			m.ring.Observe(took)
 		}
-	case invitation.Ended:
+	case protocol.Ended:
 		m.ended.WithLabelValues(s.View.Outcome.String(), s.View.Reason.String()).Inc()
 		if s.View.Outcome == invitation.Accepted {
 			m.commit.Observe(took)
 		}
-	case invitation.Offering, invitation.Confirmed:
+	case protocol.Offering, protocol.Confirmed:
 	}
 }
 
@@ -98,7 +99,7 @@ func (m *Invitations) Arrived(s homes.Stage) {
 func (m *Invitations) Late(by time.Duration) { m.late.Observe(by.Seconds()) }
 
 // Live returns how many invitations are at a stage now.
-func (m *Invitations) Live(stage invitation.Stage) int64 { return m.live[stage].Load() }
+func (m *Invitations) Live(stage protocol.Stage) int64 { return m.live[stage].Load() }
 
 // Describe implements [prometheus.Collector].
 func (m *Invitations) Describe(ch chan<- *prometheus.Desc) {
@@ -113,7 +114,7 @@ func (m *Invitations) Collect(ch chan<- prometheus.Metric) {
 	for _, c := range m.collectors() {
 		c.Collect(ch)
 	}
-	for stage := range invitation.Stage(invitation.Stages) {
+	for stage := range protocol.Stage(protocol.Stages) {
 		ch <- prometheus.MustNewConstMetric(m.liveDesc, prometheus.GaugeValue, float64(m.Live(stage)), stage.String())
 	}
 }

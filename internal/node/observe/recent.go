@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/actors/homes"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -55,7 +56,7 @@ func NewRecent(now func() time.Time) *Recent { return &Recent{now: now} }
 
 // Moved records a new stage of an invitation. See [homes.Observer].
 func (r *Recent) Moved(s homes.Stage) {
-	if !s.First && s.View.Stage != invitation.Ended {
+	if !s.First && s.View.Stage != protocol.Ended {
 		return
 	}
 	now := r.now()
@@ -65,7 +66,7 @@ func (r *Recent) Moved(s homes.Stage) {
 	if s.First {
 		p.sent++
 	}
-	if s.View.Stage != invitation.Ended {
+	if s.View.Stage != protocol.Ended {
 		return
 	}
 	if int(s.View.Outcome) < len(p.ended) {

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/actors/homes"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -13,12 +15,12 @@ func TestRecent(t *testing.T) {
 	now := time.Date(2026, 12, 18, 12, 0, 10, 0, time.UTC)
 	r := NewRecent(func() time.Time { return now })
 	call := func(outcome invitation.Outcome, reason invitation.Reason) {
-		terms := &invitation.Terms{ID: invitation.NewID("alice", "phone", now.String())}
-		sent := homes.Stage{View: invitation.View{Terms: terms}, First: true, Sent: invitation.Time(time.Second)}
+		terms := &protocol.Terms{ID: invitation.NewID("alice", "phone", now.String())}
+		sent := homes.Stage{View: protocol.View{Terms: terms}, First: true, Sent: mono.Time(time.Second)}
 		r.Moved(sent)
-		r.Moved(homes.Stage{View: invitation.View{Terms: terms, Stage: invitation.Ringing}})
+		r.Moved(homes.Stage{View: protocol.View{Terms: terms, Stage: protocol.Ringing}})
 		r.Moved(homes.Stage{
-			View: invitation.View{Terms: terms, Stage: invitation.Ended, Outcome: outcome, Reason: reason},
+			View: protocol.View{Terms: terms, Stage: protocol.Ended, Outcome: outcome, Reason: reason},
 			Sent: sent.Sent, Now: sent.Sent.Add(2 * time.Second),
 		})
 	}

@@ -23,6 +23,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/node/observe"
 	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -87,7 +88,7 @@ type Peers struct {
 	link    Link
 	stream  *link.Stream                          // the link, if it uses TCP
 	gossip  atomic.Pointer[membership.Membership] // nil before Announce, and where the members never change
-	began   invitation.Time
+	began   mono.Time
 	changed broadcast // signals a change of the view
 	dropped atomic.Uint64
 

@@ -11,6 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -231,6 +232,6 @@ func (p *Peers) LostWithin(d time.Duration) bool { return p.within(&p.goneAt, d)
 func (p *Peers) ChangedWithin(d time.Duration) bool { return p.within(&p.changedAt, d) }
 
 func (p *Peers) within(at *atomic.Int64, d time.Duration) bool {
-	t := invitation.Time(at.Load())
+	t := mono.Time(at.Load())
 	return t != 0 && p.config.Homes.Now() < t.Add(d)
 }

@@ -3,6 +3,7 @@ package pushes
 import (
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/push"
@@ -18,9 +19,9 @@ func (p *Pushes) Missed(o *outcomes.Outcome) {
 	if p == nil {
 		return
 	}
-	terms := &invitation.Terms{
+	terms := &protocol.Terms{
 		ID: o.ID, Caller: o.Caller, Callee: o.Callee, ChannelID: o.ChannelID, Profile: o.CallerProfile, Video: o.Video,
-		Adds: &invitation.Addition{Roster: o.Roster},
+		Adds: &protocol.Addition{Roster: o.Roster},
 	}
 	e := &event{kind: invitation.EventClose, terms: terms, at: time.Now(), close: newPayload(push.Close, terms)}
 	e.close.Reason, e.close.Missed = o.MissedCall("").Reason.String(), true

@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/actors/homes"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/push"
@@ -14,7 +15,7 @@ import (
 // An event is what an [invitationActor] needs to know about a step of its invitation.
 type event struct {
 	kind    invitation.EventKind // EventCalleeOffline, EventRinging or EventClose; 0 for an arrival
-	terms   *invitation.Terms
+	terms   *protocol.Terms
 	at      time.Time
 	expires time.Time           // when the invitation's stage expires
 	seen    []invitation.Device // the devices that have acknowledged the invitation, or whose app lacks groups
@@ -29,7 +30,7 @@ type event struct {
 
 // Happened implements homes.Events. It only passes a message to an actor.
 func (p *Pushes) Happened(kind invitation.EventKind, s homes.Stage, _ bool) {
-	terms, waiting := s.View.Terms, s.View.Stage <= invitation.Ringing
+	terms, waiting := s.View.Terms, s.View.Stage <= protocol.Ringing
 	switch {
 	case kind == invitation.EventCalleeOffline, kind == invitation.EventRinging && waiting && p.config.AllDevices:
 		p.tell(push.Ring, terms, newEvent(kind, &s))
@@ -56,7 +57,7 @@ func isUnnoticed(s *homes.Stage) bool {
 
 // Arrived takes over the pushes of an invitation that has come from another node.
 func (p *Pushes) Arrived(s *homes.Stage) {
-	if p != nil && s.View.Stage <= invitation.Ringing {
+	if p != nil && s.View.Stage <= protocol.Ringing {
 		p.tell(push.Ring, s.View.Terms, arrived{newEvent(0, s)})
 	}
 }
@@ -69,7 +70,7 @@ func (p *Pushes) Departed(id invitation.ID) {
 }
 
 // tell passes a message to an actor, which it creates if necessary. If that fails, a push of the given kind is lost.
-func (p *Pushes) tell(kind push.Kind, terms *invitation.Terms, msg any) {
+func (p *Pushes) tell(kind push.Kind, terms *protocol.Terms, msg any) {
 	if p.invitations.Tell(terms.ID, msg) != nil {
 		p.notSent(subject{kind: kind, terms: terms}, queueFull)
 	}
@@ -100,7 +101,7 @@ func newEvent(kind invitation.EventKind, s *homes.Stage) *event {
 	return e
 }
 
-func newPayload(kind push.Kind, t *invitation.Terms) push.Payload {
+func newPayload(kind push.Kind, t *protocol.Terms) push.Payload {
 	return push.Payload{
 		Kind: kind, Invitation: t.ID.String(), CallUUID: t.ID.CallUUID(), Caller: t.Caller, Callee: t.Callee,
 		ChannelID: t.ChannelID, CallerName: t.Profile.Name, CallerPicture: t.Profile.Picture, Video: t.Video,

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/actors/engine"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/outbound/push/provider"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/push"
@@ -29,7 +30,7 @@ const (
 // store is down.
 type invitationActor struct {
 	pushes *Pushes
-	terms  *invitation.Terms
+	terms  *protocol.Terms
 	// ring is the event that has caused the ring pushes, and end is the event that has caused the close pushes. ring is
 	// nil if another node sent the rings.
 	ring, end *event

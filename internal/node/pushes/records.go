@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/outbound/push/provider"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -77,7 +78,7 @@ var verdicts = map[provider.Action]struct {
 // subject is what a record is about.
 type subject struct {
 	kind  push.Kind
-	terms *invitation.Terms  // nil for a test
+	terms *protocol.Terms    // nil for a test
 	row   *push.Registration // nil: all registrations of the callee
 }
 

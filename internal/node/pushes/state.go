@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/node/replication"
 	"github.com/ringfleet/ringfleet/internal/peer/replica"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -41,7 +42,7 @@ type savedTarget struct {
 
 // stateKey returns the key of an invitation's state. It depends on the callee, because a caller may use the same id for
 // another callee.
-func stateKey(t *invitation.Terms) string {
+func stateKey(t *protocol.Terms) string {
 	callee := sha256.Sum256([]byte(t.Callee))
 	return string(t.ID[:]) + string(callee[:8])
 }
@@ -95,7 +96,7 @@ func (p *Pushes) Lost(nodes []string) {
 		s := e.Value
 		end := &event{
 			kind: invitation.EventClose, at: e.Expires.Add(-closeTime), close: s.Close, chosen: s.Chosen,
-			terms: &invitation.Terms{ID: idOf(e.Key), Caller: s.Close.Caller, Callee: s.Close.Callee},
+			terms: &protocol.Terms{ID: idOf(e.Key), Caller: s.Close.Caller, Callee: s.Close.Callee},
 		}
 		first := slices.Index(p.holders(e.Key), p.config.Self) == 0
 		p.tell(push.Close, end.terms, orphaned{end, s.Epoch, s.Step, first})

@@ -15,8 +15,10 @@ import (
 	"github.com/ringfleet/ringfleet/actors/homes"
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/load/pushmock"
 	"github.com/ringfleet/ringfleet/internal/outbound/push/provider"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/push"
 )
@@ -144,9 +146,9 @@ type fakeInvitation struct {
 // invitation returns a new invitation from alice, whose offer lasts 30 s.
 func (w *world) invitation(callee invitation.User) *fakeInvitation {
 	w.keys++
-	return &fakeInvitation{w, homes.Stage{Now: 1, Facts: new(facts.Facts), View: invitation.View{
-		Stage: invitation.Offering, Deadline: invitation.Time(1).Add(30 * time.Second),
-		Terms: &invitation.Terms{
+	return &fakeInvitation{w, homes.Stage{Now: 1, Facts: new(facts.Facts), View: protocol.View{
+		Stage: protocol.Offering, Deadline: mono.Time(1).Add(30 * time.Second),
+		Terms: &protocol.Terms{
 			ID: invitation.NewID("alice", "phone", fmt.Sprint(w.keys)), Caller: "alice", Callee: callee, Content: "hello",
 			Timers: invitation.DefaultTimers,
 		},
@@ -165,19 +167,19 @@ func (i *fakeInvitation) offline() *fakeInvitation {
 }
 
 func (i *fakeInvitation) seenBy(device invitation.Device) *fakeInvitation {
-	i.stage.View.Stage = invitation.Ringing
+	i.stage.View.Stage = protocol.Ringing
 	i.stage.Facts.Set(facts.Recipient{Name: device, Seen: true})
 	return i.emit(invitation.EventRinging)
 }
 
 func (i *fakeInvitation) acceptedBy(device invitation.Device) *fakeInvitation {
-	i.stage.View.Stage, i.stage.View.Chosen = invitation.Accepting, device
+	i.stage.View.Stage, i.stage.View.Chosen = protocol.Accepting, device
 	return i.emit(invitation.EventClose)
 }
 
 func (i *fakeInvitation) canceled(why invitation.Reason) *fakeInvitation {
 	v := &i.stage.View
-	v.Stage, v.Outcome, v.Reason = invitation.Ended, invitation.Canceled, why
+	v.Stage, v.Outcome, v.Reason = protocol.Ended, invitation.Canceled, why
 	return i.emit(invitation.EventClose)
 }
 

@@ -6,11 +6,13 @@ import (
 	"go.opentelemetry.io/otel/attribute"
 
 	"github.com/ringfleet/ringfleet/actors/homes"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // FromDevice notes what a device sent to this node.
-func (t *Tracer) FromDevice(conn uint64, user invitation.User, device invitation.Device, up *invitation.Up) {
+func (t *Tracer) FromDevice(conn uint64, user invitation.User, device invitation.Device, up *protocol.Up) {
 	switch {
 	case t == nil:
 	case up.Call != nil:
@@ -27,7 +29,7 @@ func (t *Tracer) FromDevice(conn uint64, user invitation.User, device invitation
 }
 
 // ToDevice notes what this node sends to a device.
-func (t *Tracer) ToDevice(conn uint64, down *invitation.Down) {
+func (t *Tracer) ToDevice(conn uint64, down *protocol.Down) {
 	switch {
 	case t == nil:
 	case down.Answer != nil:
@@ -58,8 +60,8 @@ func connection(side invitation.Side) Party {
 }
 
 // callSide returns the side that makes a request.
-func callSide(r invitation.Request) invitation.Side {
-	if r == invitation.Accept || r == invitation.Refuse {
+func callSide(r protocol.Request) invitation.Side {
+	if r == protocol.Accept || r == protocol.Refuse {
 		return invitation.Callee
 	}
 	return invitation.Caller
@@ -72,11 +74,11 @@ func (t *Tracer) Ended(s homes.Stage, ago time.Duration) {
 		return
 	}
 	now := t.wallClock().Add(-ago)
-	at := func(t invitation.Time) time.Time { return now.Add(-s.Now.Sub(t)) }
+	at := func(t mono.Time) time.Time { return now.Add(-s.Now.Sub(t)) }
 	begun, name := s.Sent, "offering"
 	var stages []Stage
 	for _, next := range []struct {
-		at   invitation.Time
+		at   mono.Time
 		name string
 	}{{s.Rang, "ringing"}, {s.Answered, "committing"}} {
 		if next.at != 0 {

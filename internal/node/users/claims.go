@@ -8,6 +8,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -39,8 +40,8 @@ func (s *silentShards) has(shard invitation.Shard) bool {
 // PrepareDeviceAdd returns what the invitation of a send with Adds has to carry, or why it cannot be sent. The device
 // must be on this node. It fails only when ctx is done.
 func (u *Users) PrepareDeviceAdd(
-	ctx context.Context, d facts.Device, send *invitation.Call,
-) (*invitation.Addition, invitation.Cause, error) {
+	ctx context.Context, d facts.Device, send *protocol.Call,
+) (*protocol.Addition, invitation.Cause, error) {
 	a, why, err := u.Homes.PrepareAdd(ctx, d, send)
 	if a == nil {
 		return nil, why, err
@@ -55,8 +56,8 @@ func (u *Users) PrepareDeviceAdd(
 
 // checkClaim returns what the claim on a charter prepares. It returns first if it finds no claim.
 func (u *Users) checkClaim(
-	ctx context.Context, c *ticket.Charter, callee invitation.User, first *invitation.Addition,
-) (*invitation.Addition, invitation.Cause) {
+	ctx context.Context, c *ticket.Charter, callee invitation.User, first *protocol.Addition,
+) (*protocol.Addition, invitation.Cause) {
 	shard := invitation.ShardOf(c.Caller)
 	if u.silent.has(shard) {
 		return first, ""

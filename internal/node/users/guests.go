@@ -12,6 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
@@ -62,8 +63,8 @@ func refusedAdd(why invitation.Cause) error {
 
 // prepareAddHere handles [rpc.PrepareAddHere].
 func (u *Users) prepareAddHere(ctx context.Context, r *peerpb.DeviceCallsRequest) (*peerpb.PreparedAdd, error) {
-	byAgent := &invitation.Addition{For: invitation.Adder{Device: invitation.Agent}}
-	send := &invitation.Call{Request: invitation.Send, Callee: invitation.User(r.GetMember()), Adds: byAgent}
+	byAgent := &protocol.Addition{For: protocol.Adder{Device: invitation.Agent}}
+	send := &protocol.Call{Request: protocol.Send, Callee: invitation.User(r.GetMember()), Adds: byAgent}
 	copy(send.Adds.To[:], r.GetInvitationId())
 	a, why, err := u.PrepareDeviceAdd(ctx, deviceOf(r.GetDevice()), send)
 	if a == nil {
@@ -74,7 +75,7 @@ func (u *Users) prepareAddHere(ctx context.Context, r *peerpb.DeviceCallsRequest
 
 // ExpectGuest implements agent.Users.
 func (u *Users) ExpectGuest(
-	ctx context.Context, member invitation.User, terms *invitation.Terms, wait time.Duration, ring call.Ring,
+	ctx context.Context, member invitation.User, terms *protocol.Terms, wait time.Duration, ring call.Ring,
 ) (*apipb.Call, error) {
 	response, err := u.Remote.DoAtOwner(ctx, invitation.ShardOf(member), rpc.ExpectGuest, &peerpb.DeviceCallsRequest{
 		Device: &peerpb.DeviceName{User: string(member)}, InvitationId: terms.Adds.Roster.ID[:], WaitMs: rpc.DurationMs(wait),

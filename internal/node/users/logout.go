@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
@@ -59,8 +60,8 @@ func (u *Users) sayHere(ctx context.Context, r *peerpb.SayForRequest) (*peerpb.S
 	if len(r.GetCancelId()) != len(invitation.ID{}) {
 		return &peerpb.SayForResponse{}, u.Homes.LogOut(ctx, device, r.GetConn())
 	}
-	cancel := &invitation.Call{Request: invitation.Cancel, ID: invitation.ID(r.GetCancelId())}
-	if u.Homes.FromDevice(device, r.GetConn(), invitation.Up{Call: cancel}) != nil {
+	cancel := &protocol.Call{Request: protocol.Cancel, ID: invitation.ID(r.GetCancelId())}
+	if u.Homes.FromDevice(device, r.GetConn(), protocol.Up{Call: cancel}) != nil {
 		return nil, apierror.Unavailable("the device's home is too busy: try again")
 	}
 	return &peerpb.SayForResponse{}, nil

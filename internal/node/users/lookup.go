@@ -13,6 +13,7 @@ import (
 	"github.com/ringfleet/ringfleet/actors/homes"
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/node/orders"
 	"github.com/ringfleet/ringfleet/internal/node/peers"
 	"github.com/ringfleet/ringfleet/internal/node/replication"
@@ -20,6 +21,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
@@ -74,7 +76,7 @@ func (u *Users) Register() {
 }
 
 // Now implements agent.Users.
-func (u *Users) Now() invitation.Time { return u.Homes.Now() }
+func (u *Users) Now() mono.Time { return u.Homes.Now() }
 
 // Forgotten implements agent.Users.
 func (u *Users) Forgotten(id invitation.ID) bool { return u.Outcomes.Forgotten(id) }
@@ -364,7 +366,7 @@ func (u *Users) knownDevice(ctx context.Context, d facts.Device) (*peerwire.Know
 // up at the homes of the user's other devices, and returns the answer `a` unchanged if they do not know it either.
 // During the grace after the loss of a node, it returns UNAVAILABLE instead, because a phone may bring the invitation
 // back.
-func (u *Users) Answer(d facts.Device, a *invitation.Answer) *invitation.Answer {
+func (u *Users) Answer(d facts.Device, a *protocol.Answer) *protocol.Answer {
 	ctx, cancel := context.WithTimeout(context.Background(), rpc.Timeout)
 	defer cancel()
 	owner, _ := u.Peers.Owner(d.User)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -31,7 +32,7 @@ const (
 	removed                  // the back end has removed the user, which is final
 )
 
-func causeOf(end *invitation.CallEnd) cause {
+func causeOf(end *protocol.CallEnd) cause {
 	if end.Reason == invitation.CallLost {
 		return lost
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
@@ -54,7 +55,7 @@ func (s *callScratch) envelopeMessage(e *call.Envelope) (*peerpb.CallEnvelope, e
 	return p, nil
 }
 
-func legEndMessage(e *invitation.CallEnd) *peerpb.LegEnd {
+func legEndMessage(e *protocol.CallEnd) *peerpb.LegEnd {
 	if e == nil {
 		return nil
 	}
@@ -65,11 +66,11 @@ func legEndMessage(e *invitation.CallEnd) *peerpb.LegEnd {
 }
 
 // legEndOf is the inverse of legEndMessage.
-func legEndOf(p *peerpb.LegEnd) (*invitation.CallEnd, error) {
+func legEndOf(p *peerpb.LegEnd) (*protocol.CallEnd, error) {
 	if p == nil {
 		return nil, nil //nolint:nilnil // there is no end
 	}
-	end := &invitation.CallEnd{
+	end := &protocol.CallEnd{
 		Text: p.GetText(), Talk: duration(p.GetTalkUs()), TimeLimit: p.GetTimeLimit(), NoMedia: p.GetNoMedia(),
 	}
 	var errs [2]error

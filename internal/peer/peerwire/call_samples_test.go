@@ -6,6 +6,7 @@ import (
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -24,25 +25,25 @@ var callSamples = map[string]*call.Envelope{
 			LegID: 4_000_000_000, Source: call.Measured, Held: time.Hour,
 		}},
 		Yours: call.Seat{Talk: time.Hour, Occupant: call.Occupant{Source: call.Measured}},
-		End:   &invitation.CallEnd{Reason: invitation.CallHungUp, By: invitation.Callee, Text: "再见", Talk: time.Hour},
+		End:   &protocol.CallEnd{Reason: invitation.CallHungUp, By: invitation.Callee, Text: "再见", Talk: time.Hour},
 	}},
 	"sync_seats": {From: bobHome, To: aliceHome, Sync: &call.Sync{
 		ID: sampleID, Side: invitation.Callee, Version: call.Version{Number: 5, Round: 3}, Replaces: 6, Follows: true,
 		Own: call.Seat{Talk: time.Hour, Occupant: call.Occupant{
 			Device: "phone", Rank: 1<<32 + 1, LegID: 8, Source: call.Reported, Witness: call.Left, Hold: true,
-			Media: invitation.MediaStopped, Vacated: invitation.CallLost, Held: time.Minute, Heard: time.Second,
+			Media: protocol.MediaStopped, Vacated: invitation.CallLost, Held: time.Minute, Heard: time.Second,
 			Details: &call.Details{
 				Profile: invitation.Profile{Name: "Zoë", Picture: "https://example.com/z"}, ChannelID: "room", Video: true,
 			},
 		}},
 		Yours: call.Seat{Occupant: call.Occupant{LegID: 7}}, Limit: call.Limit{MaxTalk: time.Hour, Version: 2},
-		End:   &invitation.CallEnd{Reason: invitation.CallHungUp, TimeLimit: true},
+		End:   &protocol.CallEnd{Reason: invitation.CallHungUp, TimeLimit: true},
 		Event: call.Event{Grade: call.Estimate, Talk: time.Minute},
 	}},
 	"sync_no_media": {From: bobHome, To: aliceHome, Sync: &call.Sync{
 		ID: sampleID, Side: invitation.Callee, Version: call.Version{Number: 5, Round: 3},
-		Own: call.Seat{Occupant: call.Occupant{LegID: 8, Media: invitation.MediaStopped, ReportsStop: true}},
-		End: &invitation.CallEnd{Reason: invitation.CallHungUp, NoMedia: true},
+		Own: call.Seat{Occupant: call.Occupant{LegID: 8, Media: protocol.MediaStopped, ReportsStop: true}},
+		End: &protocol.CallEnd{Reason: invitation.CallHungUp, NoMedia: true},
 	}},
 	"sync_leased": {From: bobHome, To: aliceHome, Sync: &call.Sync{
 		ID: sampleID, Side: invitation.Callee, Version: call.Version{Number: 5, Round: 3}, LeaseTerm: 1 << 31,
@@ -57,7 +58,7 @@ var callSamples = map[string]*call.Envelope{
 		Own: call.Seat{Occupant: call.Occupant{LegID: 8}},
 	}},
 	"order": {From: bobEntry, To: aliceHome, Order: &call.Ordered{
-		ID: sampleID, End: invitation.CallEnd{Reason: invitation.CallHungUp, Text: "no credit"},
+		ID: sampleID, End: protocol.CallEnd{Reason: invitation.CallHungUp, Text: "no credit"},
 	}},
 	"limit": {From: bobEntry, To: aliceHome, Limit: &call.OrderedLimit{
 		ID: sampleID, Limit: call.Limit{MaxTalk: time.Hour, Version: 1 << 40},
@@ -85,9 +86,9 @@ func init() {
 		samples["call_"+name] = sample{peerwire.KindCall, e}
 	}
 	eventSamples["call_ended"] = &events.Undelivered{
-		Event: invitation.Event{
+		Event: protocol.Event{
 			Kind: invitation.EventCallEnded, ID: sampleID, At: 1_763_884_800_000_001, Caller: "alice", Callee: "bob",
-			CallEnd:  &invitation.CallEnd{Reason: invitation.CallLost, By: invitation.Caller, Talk: time.Minute},
+			CallEnd:  &protocol.CallEnd{Reason: invitation.CallLost, By: invitation.Caller, Talk: time.Minute},
 			OneSided: true,
 		},
 	}

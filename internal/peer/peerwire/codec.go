@@ -13,6 +13,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/lease"
 	"github.com/ringfleet/ringfleet/internal/core/pace"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc/ask"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
@@ -43,7 +44,7 @@ func unknown(what string) error { return fmt.Errorf("peerwire: %w: %s", cluster.
 // Codec implements [cluster.Codec] for the messages between nodes.
 type Codec struct {
 	// Now returns the time of the node's clock, which must be the clock that its actors use. Required.
-	Now func() invitation.Time
+	Now func() mono.Time
 	// Pool makes the decoded messages between homes. It may be nil.
 	Pool *facts.Pool
 }
@@ -154,7 +155,7 @@ func (c Codec) parse(kind cluster.Kind, data []byte) (any, error) {
 // DecodeAged is [Codec.Decode] for a message that was delayed by age. It implements [cluster.AgedDecoder].
 func (c Codec) DecodeAged(kind cluster.Kind, data []byte, age time.Duration) (any, error) {
 	written := c.Now().Add(-age)
-	payload, err := Codec{Now: func() invitation.Time { return written }, Pool: c.Pool}.Decode(kind, data)
+	payload, err := Codec{Now: func() mono.Time { return written }, Pool: c.Pool}.Decode(kind, data)
 	if err != nil {
 		return nil, err
 	}
@@ -180,7 +181,7 @@ func duration(us int64) time.Duration {
 
 // remaining returns the time until a deadline in µs, nil for never. It is rounded down, so that decoding and encoding
 // again gives the same value.
-func remaining(deadline, now invitation.Time) *int64 {
+func remaining(deadline, now mono.Time) *int64 {
 	if deadline == 0 {
 		return nil
 	}
@@ -188,7 +189,7 @@ func remaining(deadline, now invitation.Time) *int64 {
 	return &us
 }
 
-func left(deadline, now invitation.Time) int64 {
+func left(deadline, now mono.Time) int64 {
 	d := deadline.Sub(now)
 	us := microseconds(d)
 	if d < 0 && d%time.Microsecond != 0 {
@@ -198,7 +199,7 @@ func left(deadline, now invitation.Time) int64 {
 }
 
 // deadline is the inverse of remaining, on the receiver's clock.
-func deadline(us *int64, now invitation.Time) invitation.Time {
+func deadline(us *int64, now mono.Time) mono.Time {
 	if us == nil {
 		return 0
 	}

@@ -12,9 +12,11 @@ import (
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
 	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc/ask"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
@@ -22,8 +24,8 @@ import (
 // TestTimes: the receiver's clock has another origin. Remaining and elapsed times are the same on that clock, apart
 // from the time for which the message was delayed.
 func TestTimes(t *testing.T) {
-	const theirs, age, long = invitation.Time(10_000 * time.Hour), 3 * time.Second, 1_000 * time.Hour
-	for _, c := range []struct{ ours, want invitation.Time }{
+	const theirs, age, long = mono.Time(10_000 * time.Hour), 3 * time.Second, 1_000 * time.Hour
+	for _, c := range []struct{ ours, want mono.Time }{
 		{now.Add(30 * time.Second), theirs.Add(30 * time.Second)},
 		{now.Add(-time.Second), theirs.Add(-time.Second)},
 		{now, theirs},
@@ -81,7 +83,7 @@ func TestNotForPeers(t *testing.T) {
 		"no kind":    {0, homes["seen"]},
 		"stranger":   {peerwire.KindHome, "text"},
 		"not UTF-8": {peerwire.KindHome, &facts.Message{From: aliceHome, To: bobEntry, Sync: &facts.Sync{
-			ID: sampleID, Side: invitation.Callee, Facts: facts.Facts{Invite: &invitation.Terms{ID: sampleID, Content: "\xff"}},
+			ID: sampleID, Side: invitation.Callee, Facts: facts.Facts{Invite: &protocol.Terms{ID: sampleID, Content: "\xff"}},
 		}}},
 	} {
 		if out, err := codecAt(now).Append([]byte("x"), s.kind, s.payload); err == nil || string(out) != "x" {
@@ -160,7 +162,7 @@ func TestOutcomesRefuse(t *testing.T) {
 // TestBodiesAreComplete: each field of outcomes and events is encoded.
 func TestBodiesAreComplete(t *testing.T) {
 	outcome := outcomes.Outcome{ID: sampleID, Side: invitation.Callee, Caller: "alice", Callee: "bob"}
-	event := events.Undelivered{Event: invitation.Event{ID: sampleID}, Sinks: []string{""}}
+	event := events.Undelivered{Event: protocol.Event{ID: sampleID}, Sinks: []string{""}}
 	fill(reflect.ValueOf(&outcome).Elem())
 	fill(reflect.ValueOf(&event).Elem())
 	event.Remaining, event.SetUp, event.Ring, event.Total, event.Age =

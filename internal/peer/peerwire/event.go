@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
@@ -118,10 +119,10 @@ func optionalDuration(us *int64) *time.Duration {
 	return new(duration(*us))
 }
 
-func groupResultOf(callees []*peerpb.EventCallee) (*invitation.GroupResult, error) {
-	result := new(invitation.GroupResult)
+func groupResultOf(callees []*peerpb.EventCallee) (*protocol.GroupResult, error) {
+	result := new(protocol.GroupResult)
 	for _, p := range callees {
-		c := invitation.CalleeResult{
+		c := protocol.CalleeResult{
 			Callee: invitation.User(p.GetCallee()), CalleeDevice: invitation.Device(p.GetCalleeDevice()), Missed: p.GetMissed(),
 		}
 		var errs [5]error
@@ -166,23 +167,23 @@ func event(p *peerpb.Event) (*events.Undelivered, error) {
 	e.Code, errs[5] = code[invitation.LocalError](p.GetCode(), "code")
 	e.Reason, errs[6] = code[invitation.Reason](p.GetReason(), "reason")
 	e.CallEnd, errs[7] = legEndOf(p.GetCallEnd())
-	e.Media, errs[8] = code[invitation.MediaResult](p.GetMedia(), "media")
+	e.Media, errs[8] = code[protocol.MediaResult](p.GetMedia(), "media")
 	if c := p.GetGroupCall(); c != nil {
-		e.GroupCall = &invitation.GroupCall{Caller: invitation.User(c.GetCaller()), Callee: invitation.User(c.GetCallee())}
+		e.GroupCall = &protocol.GroupCall{Caller: invitation.User(c.GetCaller()), Callee: invitation.User(c.GetCallee())}
 		e.GroupCall.ID, errs[9] = parseID(c.GetId())
 	}
 	if callees := p.GetCallees(); len(callees) > 0 {
 		e.GroupResult, errs[10] = groupResultOf(callees)
 	}
 	if m := p.GetMember(); m != nil {
-		e.Member = &invitation.MemberChange{
+		e.Member = &protocol.MemberChange{
 			User: invitation.User(m.GetUser()), Device: invitation.Device(m.GetDevice()), Name: m.GetName(), Stay: m.GetStay(),
 			Removed: m.GetRemoved(), Last: m.GetLast(), Quality: wire.DecodeQuality(m.GetQuality()),
 			MediaTime: optionalDuration(m.MediaUs),
 		}
 		copy(e.Member.Invitation[:], m.GetInvitationId())
 		if m.TogetherUs != nil {
-			e.Member.Together = &invitation.Together{Talk: duration(m.GetTogetherUs()), Estimated: m.GetTogetherEstimated()}
+			e.Member.Together = &protocol.Together{Talk: duration(m.GetTogetherUs()), Estimated: m.GetTogetherEstimated()}
 		}
 	}
 	if err := errors.Join(errs[:]...); err != nil {

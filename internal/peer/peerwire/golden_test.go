@@ -16,6 +16,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
 	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -130,7 +131,7 @@ var repliedOutcomes = []outcomes.Outcome{
 	},
 }
 
-var repliedEvents = []*events.Undelivered{{Event: invitation.Event{
+var repliedEvents = []*events.Undelivered{{Event: protocol.Event{
 	Kind: invitation.EventEnded, ID: otherID, Caller: "bob", Callee: "alice", Outcome: invitation.Canceled, Replied: true,
 }}}
 
@@ -160,18 +161,18 @@ func bodies() map[string]body {
 		ID: otherID, Side: invitation.Caller, Caller: "zoe", Callee: "bob", Outcome: invitation.Accepted, Ended: 1,
 		CallerProfile: zoe, CalleeProfile: bob, Video: true, Unattended: true,
 	}}
-	namedEvents := []*events.Undelivered{{Event: invitation.Event{
+	namedEvents := []*events.Undelivered{{Event: protocol.Event{
 		Kind: invitation.EventEnded, ID: otherID, Caller: "zoe", Callee: "bob", CallerProfile: zoe, CalleeProfile: bob,
 		Video: true, Separate: true, Interrupts: true, Unattended: true, Missed: true, Decided: 7,
 	}}}
-	estimates := []*events.Undelivered{{Event: invitation.Event{
+	estimates := []*events.Undelivered{{Event: protocol.Event{
 		Kind: invitation.EventCallEnded, ID: otherID, Caller: "zoe", Callee: "bob", Estimated: true, Correction: true,
-		Unconfirmed: time.Minute, Media: invitation.MediaResultOneSided,
+		Unconfirmed: time.Minute, Media: protocol.MediaResultOneSided,
 	}}}
-	members := []*events.Undelivered{{Event: invitation.Event{
+	members := []*events.Undelivered{{Event: protocol.Event{
 		Kind: invitation.EventMemberLeft, ID: otherID, Caller: "zoe", Callee: "bob",
-		GroupCall: &invitation.GroupCall{ID: otherID, Caller: "zoe", Callee: "bob"},
-		Member: &invitation.MemberChange{
+		GroupCall: &protocol.GroupCall{ID: otherID, Caller: "zoe", Callee: "bob"},
+		Member: &protocol.MemberChange{
 			User: "carol", Device: "phone", Name: "Carol", Stay: 7, Invitation: sampleID, Removed: true, Last: true,
 		},
 	}}}
@@ -181,7 +182,7 @@ func bodies() map[string]body {
 	groupOutcomes := []outcomes.Outcome{{
 		ID: otherID, Side: invitation.Caller, Caller: "zoe", Callee: "bob", Attended: true, Team: true, Roster: roster,
 	}}
-	listings := []*events.Undelivered{{Event: invitation.Event{
+	listings := []*events.Undelivered{{Event: protocol.Event{
 		Kind: invitation.EventEnded, ID: otherID, Team: true, Others: 1, MemberHashes: "0123456789abcdef",
 	}}}
 	named := known()

@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
@@ -48,7 +49,7 @@ func tallyOf(p *peerpb.CallTally) ticket.Tally {
 func detailOf(m *peerpb.CallMember) ticket.Detail {
 	return ticket.Detail{
 		Talk: duration(m.GetTalkUs()), Earlier: tallyOf(m.GetEarlier()), MaxStay: duration(m.GetMaxStayUs()),
-		Inviter: invitation.User(m.GetInviter()), Covered: m.GetCovered(), Media: invitation.Media(m.GetMedia()),
+		Inviter: invitation.User(m.GetInviter()), Covered: m.GetCovered(), Media: protocol.Media(m.GetMedia()),
 		Confirmed: m.GetConfirmed(), Estimate: m.GetEstimate(), ReportedTalk: duration(m.GetReportedTalkUs()),
 		Since: duration(m.GetSinceUs()), Vouched: duration(m.GetVouchedUs()),
 	}
@@ -63,7 +64,7 @@ func groupOf(p *peerpb.CallGroup) (ticket.Group, error) {
 	g.Detailed, g.Earlier = p.GetDetailed(), tallyOf(p.GetEarlier())
 	g.Rebuilt, g.Observations = p.GetRebuilt(), string(p.GetObservations())
 	for _, m := range p.GetMembers() {
-		if m.GetMedia() > uint32(invitation.MediaStopped) {
+		if m.GetMedia() > uint32(protocol.MediaStopped) {
 			return g, unknown("media of a member")
 		}
 		if m.GetStatus() > uint32(ticket.Removed) {
@@ -116,7 +117,7 @@ func claimOf(p *peerpb.CallClaim) (*call.Claim, error) {
 }
 
 // additionOf returns nil for an invitation that does not lead into a group call.
-func additionOf(p *peerpb.Terms) (*invitation.Addition, error) {
+func additionOf(p *peerpb.Terms) (*protocol.Addition, error) {
 	if len(p.GetCallGroup()) == 0 {
 		return nil, nil //nolint:nilnil // most calls have two users
 	}
@@ -130,8 +131,8 @@ func additionOf(p *peerpb.Terms) (*invitation.Addition, error) {
 }
 
 // AdderMessage returns nil for the zero value.
-func AdderMessage(a invitation.Adder) *peerpb.Adder {
-	if a == (invitation.Adder{}) {
+func AdderMessage(a protocol.Adder) *peerpb.Adder {
+	if a == (protocol.Adder{}) {
 		return nil
 	}
 	return &peerpb.Adder{
@@ -141,8 +142,8 @@ func AdderMessage(a invitation.Adder) *peerpb.Adder {
 }
 
 // AdderOf is the inverse of [AdderMessage].
-func AdderOf(p *peerpb.Adder) invitation.Adder {
-	return invitation.Adder{
+func AdderOf(p *peerpb.Adder) protocol.Adder {
+	return protocol.Adder{
 		Device:    invitation.Device(p.GetDevice()),
 		Transfer:  p.GetTransfer(),
 		Consulted: p.GetConsulted(),

@@ -7,6 +7,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -26,7 +27,7 @@ func init() {
 			Status: ticket.Seated, Away: true, Heard: true, Rings: true, Reported: true,
 		}},
 	}
-	end := invitation.CallEnd{Reason: invitation.CallHungUp}
+	end := protocol.CallEnd{Reason: invitation.CallHungUp}
 	for name, e := range map[string]*call.Envelope{
 		"sync_group": {Sync: &call.Sync{
 			ID: sampleID, Side: invitation.Callee,
@@ -44,7 +45,7 @@ func init() {
 	detailed := ticket.Group{Charter: group.Charter, Detailed: true, Earlier: ticket.Tally{Talk: time.Hour}}
 	detailed.Members = []ticket.Member{{User: "zoe", Status: ticket.Left, Reported: true, Detail: ticket.Detail{
 		Talk: time.Hour, Earlier: ticket.Tally{Until: time.Minute, Talk: time.Second, Rough: true}, MaxStay: 2 * time.Hour,
-		Inviter: "bob", Covered: 1 << 47, Media: invitation.MediaStopped, Confirmed: true, Estimate: true,
+		Inviter: "bob", Covered: 1 << 47, Media: protocol.MediaStopped, Confirmed: true, Estimate: true,
 		ReportedTalk: time.Minute,
 	}}}
 	samples["call_sync_details"] = sample{peerwire.KindCall, &call.Envelope{From: aliceHome, To: bobHome, Sync: &call.Sync{
@@ -62,15 +63,15 @@ func init() {
 	samples["call_listing_rebuilt"] = sample{peerwire.KindCall, &call.Envelope{
 		From: aliceHome, To: bobHome, Listing: &call.Listing{Group: &rebuilt},
 	}}
-	left := &events.Undelivered{Event: invitation.Event{
+	left := &events.Undelivered{Event: protocol.Event{
 		Kind: invitation.EventMemberLeft, ID: sampleID, Caller: "alice", Callee: "bob", CallEnd: &end,
-		Member: &invitation.MemberChange{User: "zoe", Together: &invitation.Together{Talk: time.Minute, Estimated: true}},
+		Member: &protocol.MemberChange{User: "zoe", Together: &protocol.Together{Talk: time.Minute, Estimated: true}},
 	}}
 	eventSamples["member_together"] = left
 	addQualitySamples()
-	team := &events.Undelivered{Event: invitation.Event{
+	team := &events.Undelivered{Event: protocol.Event{
 		Kind: invitation.EventGroupEnded, ID: sampleID, Caller: "alice", Callee: "bob",
-		GroupResult: &invitation.GroupResult{Callees: []invitation.CalleeResult{{
+		GroupResult: &protocol.GroupResult{Callees: []protocol.CalleeResult{{
 			ID: sampleID, Callee: "bob", CalleeDevice: "phone", Outcome: invitation.Canceled, Local: invitation.LocalCanceled,
 			Code: 1, Reason: invitation.CallerCanceled, Missed: true,
 		}}},
@@ -81,7 +82,7 @@ func init() {
 		To:     bobHome,
 		SentAt: now,
 		Sync: &facts.Sync{ID: sampleID, Side: invitation.Callee, Facts: facts.Facts{
-			Invite: &invitation.Terms{
+			Invite: &protocol.Terms{
 				ID:     sampleID,
 				Caller: "alice",
 				Device: "phone",
@@ -91,29 +92,29 @@ func init() {
 		}},
 	}}
 	back := group.Addition("bob")
-	back.For = invitation.Adder{
+	back.For = protocol.Adder{
 		Device: "phone", Returns: true, Returned: invitation.Return{From: "carol", Reason: invitation.ReturnDeclined},
 	}
 	samples["home_return"] = sample{peerwire.KindHome, &facts.Message{
 		From: aliceHome, To: bobHome, SentAt: now,
 		Sync: &facts.Sync{ID: sampleID, Side: invitation.Callee, Facts: facts.Facts{
-			Invite: &invitation.Terms{ID: sampleID, Caller: "alice", Device: invitation.Agent, Callee: "bob", Adds: back},
+			Invite: &protocol.Terms{ID: sampleID, Caller: "alice", Device: invitation.Agent, Callee: "bob", Adds: back},
 		}},
 	}}
 	named := group.Addition("bob")
-	named.For = invitation.Adder{Returned: back.For.Returned, ReturnedName: "Carol"}
+	named.For = protocol.Adder{Returned: back.For.Returned, ReturnedName: "Carol"}
 	samples["home_return_name"] = sample{peerwire.KindHome, &facts.Message{
 		From: aliceHome, To: bobHome, SentAt: now,
 		Sync: &facts.Sync{ID: sampleID, Side: invitation.Callee, Facts: facts.Facts{
-			Invite: &invitation.Terms{ID: sampleID, Caller: "alice", Device: invitation.Agent, Callee: "bob", Adds: named},
+			Invite: &protocol.Terms{ID: sampleID, Caller: "alice", Device: invitation.Agent, Callee: "bob", Adds: named},
 		}},
 	}}
 	transfer := group.Addition("bob")
-	transfer.For = invitation.Adder{Device: "phone", Transfer: true, Consulted: true}
+	transfer.For = protocol.Adder{Device: "phone", Transfer: true, Consulted: true}
 	samples["home_transfer"] = sample{peerwire.KindHome, &facts.Message{
 		From: aliceHome, To: bobHome, SentAt: now,
 		Sync: &facts.Sync{ID: sampleID, Side: invitation.Callee, Facts: facts.Facts{
-			Invite: &invitation.Terms{ID: sampleID, Caller: "alice", Device: invitation.Agent, Callee: "bob", Adds: transfer},
+			Invite: &protocol.Terms{ID: sampleID, Caller: "alice", Device: invitation.Agent, Callee: "bob", Adds: transfer},
 		}},
 	}}
 }
@@ -125,18 +126,18 @@ func addQualitySamples() {
 		PeakRoundTrip: 700 * time.Millisecond,
 	}
 	inputs := invitation.Inputs{Muted: true, CameraOff: true, Microphone: invitation.MicrophoneWaiting}
-	measured := &events.Undelivered{Event: invitation.Event{
+	measured := &events.Undelivered{Event: protocol.Event{
 		Kind: invitation.EventMemberLeft, ID: sampleID, Caller: "alice", CallerQuality: quality, CalleeQuality: quality,
-		Member: &invitation.MemberChange{User: "bob", Quality: quality},
+		Member: &protocol.MemberChange{User: "bob", Quality: quality},
 	}}
 	eventSamples["quality"] = measured
-	eventSamples["returned"] = &events.Undelivered{Event: invitation.Event{
+	eventSamples["returned"] = &events.Undelivered{Event: protocol.Event{
 		Kind: invitation.EventEnded, ID: sampleID, Caller: "alice", ReturnReason: invitation.ReturnTakenBack,
 	}}
-	eventSamples["media_times"] = &events.Undelivered{Event: invitation.Event{
+	eventSamples["media_times"] = &events.Undelivered{Event: protocol.Event{
 		Kind: invitation.EventMemberLeft, ID: sampleID, Caller: "alice",
 		CallerMediaTime: new(time.Minute), CalleeMediaTime: new(time.Duration(0)),
-		Member: &invitation.MemberChange{User: "bob", MediaTime: new(time.Second)},
+		Member: &protocol.MemberChange{User: "bob", MediaTime: new(time.Second)},
 	}}
 	address := facts.Address{Node: facts.NewMember("node-1", 1), Device: facts.Device{User: "bob", Name: "phone"}}
 	samples["call_sync_quality"] = sample{peerwire.KindCall, &call.Envelope{From: address, To: address, Sync: &call.Sync{

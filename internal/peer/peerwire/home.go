@@ -4,12 +4,14 @@ import (
 	"errors"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
 // homeMessage converts m. The result points into s, which must be empty.
-func (s *scratch) homeMessage(m *facts.Message, now invitation.Time) (*peerpb.HomeMessage, error) {
+func (s *scratch) homeMessage(m *facts.Message, now mono.Time) (*peerpb.HomeMessage, error) {
 	p := &s.message
 	p.From, p.To, p.Route, p.SentUs = s.from.set(m.From), s.to.set(m.To), peerpb.HomeRoute(m.Route), left(m.SentAt, now)
 	switch {
@@ -68,7 +70,7 @@ func (s *placeScratch) set(p facts.Place) *peerpb.Place {
 	return &s.place
 }
 
-func (s *scratch) syncMessage(m *facts.Sync, now invitation.Time) *peerpb.Sync {
+func (s *scratch) syncMessage(m *facts.Sync, now mono.Time) *peerpb.Sync {
 	s.sync = peerpb.Sync{
 		Side: peerpb.Side(m.Side), Facts: s.factsMessage(&m.Facts, now),
 		Want: m.WantReply, Ring: m.Ring, Settled: m.Settled, Nobody: m.CalleeOffline, Full: m.CalleeFull,
@@ -80,13 +82,13 @@ func (s *scratch) syncMessage(m *facts.Sync, now invitation.Time) *peerpb.Sync {
 	return &s.sync
 }
 
-func (s *scratch) factsMessage(f *facts.Facts, now invitation.Time) *peerpb.Facts {
+func (s *scratch) factsMessage(f *facts.Facts, now mono.Time) *peerpb.Facts {
 	s.facts = peerpb.Facts{
 		Invite: s.invite.set(f.Invite), Caller: s.place.set(f.Caller), Cancel: uint32(f.Cancel),
 		Confirmed: string(f.Confirmed), CallerEnd: peerpb.LocalState(f.CallerEnd), Recipients: s.recipients[:0],
-		OfferingUs:  s.remaining(f, invitation.Offering, now),
-		RingingUs:   s.remaining(f, invitation.Ringing, now),
-		AcceptingUs: s.remaining(f, invitation.Accepting, now),
+		OfferingUs:  s.remaining(f, protocol.Offering, now),
+		RingingUs:   s.remaining(f, protocol.Ringing, now),
+		AcceptingUs: s.remaining(f, protocol.Accepting, now),
 	}
 	for i := range f.Recipients {
 		r := &s.firstRecipient
@@ -116,7 +118,7 @@ func (s *recipientScratch) set(r *facts.Recipient) *peerpb.Recipient {
 }
 
 // homeOf is the inverse of homeMessage. The result does not point into p. pool may be nil.
-func homeOf(p *peerpb.HomeMessage, now invitation.Time, pool *facts.Pool) (*facts.Message, error) {
+func homeOf(p *peerpb.HomeMessage, now mono.Time, pool *facts.Pool) (*facts.Message, error) {
 	var m *facts.Message
 	if p.GetSync() != nil {
 		m = pool.NewSync(&facts.Sync{})
@@ -157,7 +159,7 @@ func place(p *peerpb.Place) facts.Place {
 	return facts.Place{Number: p.GetNumber(), Node: memberOf(p.GetNode()), Lost: p.GetLost(), Empty: p.GetEmpty()}
 }
 
-func register(p *peerpb.Register, now invitation.Time) *facts.Register {
+func register(p *peerpb.Register, now mono.Time) *facts.Register {
 	return &facts.Register{
 		Place: place(p.GetPlace()), Round: p.GetRound(), ConnectedAt: deadline(p.ConnectedUs, now),
 		LoginAt: deadline(p.LoginUs, now), FindCallers: p.GetFindCallers(),
@@ -169,7 +171,7 @@ func register(p *peerpb.Register, now invitation.Time) *facts.Register {
 	}
 }
 
-func registered(p *peerpb.Registered, now invitation.Time) (*facts.Registered, error) {
+func registered(p *peerpb.Registered, now mono.Time) (*facts.Registered, error) {
 	r := &facts.Registered{
 		Number: p.GetNumber(), Place: place(p.GetPlace()), Round: p.GetRound(), LoginAt: deadline(p.LoginUs, now),
 		Raise: p.GetRaise(), RaisedFrom: p.GetRaisedFrom(), NoCallers: p.GetNoCallers(),
@@ -189,7 +191,7 @@ func registered(p *peerpb.Registered, now invitation.Time) (*facts.Registered, e
 	return r, nil
 }
 
-func syncOf(p *peerpb.Sync, s *facts.Sync, now invitation.Time) error {
+func syncOf(p *peerpb.Sync, s *facts.Sync, now mono.Time) error {
 	*s = facts.Sync{
 		WantReply: p.GetWant(), Ring: p.GetRing(), Settled: p.GetSettled(), CalleeOffline: p.GetNobody(),
 		CalleeFull: p.GetFull(), LeaseTerm: p.GetLeaseTerm(),
@@ -204,7 +206,7 @@ func syncOf(p *peerpb.Sync, s *facts.Sync, now invitation.Time) error {
 	return errors.Join(errs[:]...)
 }
 
-func factsOf(p *peerpb.Facts, f *facts.Facts, now invitation.Time) error {
+func factsOf(p *peerpb.Facts, f *facts.Facts, now mono.Time) error {
 	if p == nil {
 		return nil
 	}
@@ -213,9 +215,9 @@ func factsOf(p *peerpb.Facts, f *facts.Facts, now invitation.Time) error {
 	f.Caller, f.Confirmed = place(p.GetCaller()), invitation.Device(p.GetConfirmed())
 	f.Cancel, errs[1] = code[invitation.Reason](p.GetCancel(), "reason")
 	f.CallerEnd, errs[2] = enum[invitation.LocalState](p.GetCallerEnd(), invitation.LocalStates, "local state")
-	f.Deadlines[invitation.Offering] = deadline(p.OfferingUs, now)
-	f.Deadlines[invitation.Ringing] = deadline(p.RingingUs, now)
-	f.Deadlines[invitation.Accepting] = deadline(p.AcceptingUs, now)
+	f.Deadlines[protocol.Offering] = deadline(p.OfferingUs, now)
+	f.Deadlines[protocol.Ringing] = deadline(p.RingingUs, now)
+	f.Deadlines[protocol.Accepting] = deadline(p.AcceptingUs, now)
 	for _, r := range p.GetRecipients() {
 		known, err := recipient(r)
 		errs[3] = errors.Join(errs[3], err)
@@ -236,7 +238,7 @@ func recipient(p *peerpb.Recipient) (facts.Recipient, error) {
 		Profile: invitation.Profile{Name: p.GetUserName(), Picture: p.GetUserPicture()}.OrNil(),
 	}
 	var errs [3]error
-	r.Reply, errs[0] = enum[invitation.Request](p.GetReply(), invitation.Requests, "request")
+	r.Reply, errs[0] = enum[protocol.Request](p.GetReply(), protocol.Requests, "request")
 	r.End, errs[1] = enum[invitation.RemoteState](p.GetEnd(), invitation.RemoteStates, "remote state")
 	r.HomeReason, errs[2] = code[invitation.Reason](p.GetExpired(), "reason")
 	return r, errors.Join(errs[:]...)

@@ -12,7 +12,9 @@ import (
 
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
@@ -36,7 +38,7 @@ func fill(v reflect.Value) {
 			return
 		}
 		switch {
-		case v.Type() == reflect.TypeFor[invitation.Time]():
+		case v.Type() == reflect.TypeFor[mono.Time]():
 			v.SetInt(int64(now.Add(3 * time.Second)))
 		case v.CanInt():
 			v.SetInt(5)
@@ -55,7 +57,7 @@ func homeMessages() map[string]*facts.Message {
 	register, registered := &facts.Register{}, &facts.Registered{Callers: []invitation.ID{sampleID, otherID}}
 	sync := &facts.Sync{
 		ID: sampleID, Side: invitation.Callee,
-		Facts: facts.Facts{Invite: sampleTerms, Recipients: []facts.Recipient{{Response: "好\xff", Reply: invitation.Accept}}},
+		Facts: facts.Facts{Invite: sampleTerms, Recipients: []facts.Recipient{{Response: "好\xff", Reply: protocol.Accept}}},
 	}
 	for _, v := range []any{register, registered, sync} {
 		fill(reflect.ValueOf(v).Elem())
@@ -165,10 +167,10 @@ var (
 	})
 )
 
-func termsGen(t *rapid.T, id invitation.ID) *invitation.Terms {
+func termsGen(t *rapid.T, id invitation.ID) *protocol.Terms {
 	text := func() string { return texts.Draw(t, "text") }
 	duration := func() time.Duration { return durations.Draw(t, "timer") }
-	return &invitation.Terms{
+	return &protocol.Terms{
 		ID: id, Caller: invitation.User(text()), Device: invitation.Device(text()), Callee: invitation.User(text()),
 		Content: text(), ChannelID: text(), Group: text(),
 		Timers: invitation.Timers{
@@ -177,7 +179,7 @@ func termsGen(t *rapid.T, id invitation.ID) *invitation.Terms {
 	}
 }
 
-func momentGen(t *rapid.T) invitation.Time {
+func momentGen(t *rapid.T) mono.Time {
 	if rapid.Bool().Draw(t, "no time") {
 		return 0
 	}
@@ -212,7 +214,7 @@ func homeGen(t *rapid.T) *facts.Message {
 	}
 	for range below(3) {
 		r := facts.Recipient{
-			Name: name(), Place: place(), Seen: flag(), Reply: invitation.Request(below(invitation.Requests)),
+			Name: name(), Place: place(), Seen: flag(), Reply: protocol.Request(below(protocol.Requests)),
 			Response: rawTexts.Draw(t, "response"), End: invitation.RemoteState(below(invitation.RemoteStates)), Skipped: flag(),
 			Full: flag(), HomeReason: invitation.Reason(below(256)),
 		}

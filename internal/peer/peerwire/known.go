@@ -4,6 +4,8 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
@@ -29,8 +31,8 @@ type KnownDevice struct {
 
 // KnownInvitation is the state of an invitation.
 type KnownInvitation struct {
-	View          invitation.View
-	Sent, Reached invitation.Time // when it was sent and its stage was reached; 0: unknown
+	View          protocol.View
+	Sent, Reached mono.Time // when it was sent and its stage was reached; 0: unknown
 }
 
 // Add adds the result of another node. If both have an invitation, the later stage wins.
@@ -52,7 +54,7 @@ func (k *Known) Add(other *Known) {
 func (k *Known) Empty() bool { return len(k.Devices)+len(k.Invitations) == 0 }
 
 // KnownMessage encodes k at the time now.
-func KnownMessage(k *Known, now invitation.Time) *peerpb.HomeLookResponse {
+func KnownMessage(k *Known, now mono.Time) *peerpb.HomeLookResponse {
 	m := new(peerpb.HomeLookResponse)
 	for _, d := range k.Devices {
 		var calls [][]byte
@@ -79,7 +81,7 @@ func KnownMessage(k *Known, now invitation.Time) *peerpb.HomeLookResponse {
 
 // KnownOf decodes the result of [KnownMessage]; now is the time of this node's clock. The error wraps [ErrMalformed],
 // or [cluster.ErrUnknown] for messages that only a newer version can have written.
-func KnownOf(m *peerpb.HomeLookResponse, now invitation.Time) (*Known, error) {
+func KnownOf(m *peerpb.HomeLookResponse, now mono.Time) (*Known, error) {
 	k := new(Known)
 	for _, p := range m.GetDevices() {
 		d := KnownDevice{
@@ -110,9 +112,9 @@ func KnownOf(m *peerpb.HomeLookResponse, now invitation.Time) (*Known, error) {
 	return k, nil
 }
 
-func knownInvitation(p *peerpb.KnownInvitation, now invitation.Time) (KnownInvitation, error) {
+func knownInvitation(p *peerpb.KnownInvitation, now mono.Time) (KnownInvitation, error) {
 	o := KnownInvitation{
-		View: invitation.View{
+		View: protocol.View{
 			Chosen: invitation.Device(p.GetAnswerer()), Response: p.GetResponse(), Settled: p.GetSettled(),
 			CalleeOffline: p.GetCalleeOffline(), Deadline: deadline(p.DeadlineUs, now), Unattended: p.GetUnattended(),
 			CalleeProfile: invitation.Profile{Name: p.GetCalleeName(), Picture: p.GetCalleePicture()},
@@ -122,7 +124,7 @@ func knownInvitation(p *peerpb.KnownInvitation, now invitation.Time) (KnownInvit
 	v := &o.View
 	var errs [4]error
 	v.Terms, errs[0] = terms(p.GetTerms())
-	v.Stage, errs[1] = enum[invitation.Stage](p.GetStage(), invitation.Stages, "stage")
+	v.Stage, errs[1] = enum[protocol.Stage](p.GetStage(), protocol.Stages, "stage")
 	v.Outcome, errs[2] = enum[invitation.Outcome](p.GetOutcome(), invitation.Outcomes, "outcome")
 	v.Reason, errs[3] = code[invitation.Reason](p.GetReason(), "reason")
 	if v.Terms == nil {

@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/cluster"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
@@ -20,13 +22,13 @@ func known() *peerwire.Known {
 			{Name: "tablet", Node: "node-3", Conn: 1, LoggedOut: true},
 		},
 		Invitations: []peerwire.KnownInvitation{{
-			View: invitation.View{
-				Terms:         &invitation.Terms{ID: invitation.ID{1: 1}, Caller: "carol", Device: "web", Callee: "alice"},
+			View: protocol.View{
+				Terms:         &protocol.Terms{ID: invitation.ID{1: 1}, Caller: "carol", Device: "web", Callee: "alice"},
 				CalleeOffline: true,
 			},
 		}, {
-			View: invitation.View{
-				Terms: sampleTerms, Stage: invitation.Ended, Chosen: "tablet", Response: "好", Outcome: invitation.Refused,
+			View: protocol.View{
+				Terms: sampleTerms, Stage: protocol.Ended, Chosen: "tablet", Response: "好", Outcome: invitation.Refused,
 				Reason: invitation.RejectedElsewhere, Settled: true, Deadline: now.Add(15 * time.Second),
 			},
 			Sent: now.Add(-time.Minute), Reached: now.Add(-time.Second),
@@ -41,7 +43,7 @@ func TestKnown(t *testing.T) {
 	if got, err := peerwire.KnownOf(message, now); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("%v\ngot  %+v\nwant %+v", err, got, want)
 	}
-	const theirs = invitation.Time(10_000 * time.Hour)
+	const theirs = mono.Time(10_000 * time.Hour)
 	got, err := peerwire.KnownOf(message, theirs)
 	if err != nil {
 		t.Fatal(err)
@@ -58,7 +60,7 @@ func TestKnown(t *testing.T) {
 func TestKnownAdd(t *testing.T) {
 	all, ringing := new(peerwire.Known), known()
 	ringing.Devices = nil
-	ringing.Invitations[1].View.Stage = invitation.Ringing
+	ringing.Invitations[1].View.Stage = protocol.Ringing
 	for _, k := range []*peerwire.Known{new(peerwire.Known), ringing, known(), ringing} {
 		all.Add(k)
 	}

@@ -9,17 +9,19 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/lease"
 	"github.com/ringfleet/ringfleet/internal/core/pace"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
 	"github.com/ringfleet/ringfleet/internal/peer/replica"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc/ask"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // now is the time at which samples are encoded and decoded.
-const now = invitation.Time(7 * time.Hour)
+const now = mono.Time(7 * time.Hour)
 
-func codecAt(t invitation.Time) peerwire.Codec {
-	return peerwire.Codec{Now: func() invitation.Time { return t }}
+func codecAt(t mono.Time) peerwire.Codec {
+	return peerwire.Codec{Now: func() mono.Time { return t }}
 }
 
 // sample is a message of some kind.
@@ -32,7 +34,7 @@ var (
 	sampleID = invitation.NewID("alice", "phone", "f0e1d2c3b4a5968778695a4b3c2d1e0f")
 	otherID  = invitation.NewID("carol", "web", "k")
 
-	sampleTerms = &invitation.Terms{
+	sampleTerms = &protocol.Terms{
 		ID: sampleID, Caller: "alice", Device: "phone", Callee: "bob", Content: "dinner?\n\"晚饭\"", ChannelID: "房间-7",
 		Group: "team",
 		Timers: invitation.Timers{
@@ -41,7 +43,7 @@ var (
 		},
 	}
 	sampleEvent = &events.Undelivered{
-		Event: invitation.Event{
+		Event: protocol.Event{
 			Kind: invitation.EventEnded, ID: sampleID, At: 1_763_884_800_000_001, Caller: "alice", CallerDevice: "phone",
 			Callee: "bob", CalleeDevice: "tablet", ChannelID: "房间-7", Group: "team", Content: "dinner?", Response: "好",
 			Remaining: 29 * time.Second, Remote: invitation.RemoteCanceled, Outcome: invitation.Canceled,
@@ -107,25 +109,25 @@ var homes = map[string]*facts.Message{
 	}},
 	"profiles": {From: bobHome, To: aliceHome, SentAt: now, Sync: &facts.Sync{
 		ID: sampleID, Side: invitation.Caller, Facts: facts.Facts{
-			Invite: &invitation.Terms{
+			Invite: &protocol.Terms{
 				ID: sampleID, Caller: "alice", Device: "phone", Callee: "bob", Video: true, Conference: true,
 				Profile: invitation.Profile{Name: "Dr. Zoë Müller", Picture: "https://example.com/zoe.png"},
 			},
 			Recipients: []facts.Recipient{{
-				Name: "phone", Place: bobPlace, Reply: invitation.Refuse, Busy: true,
+				Name: "phone", Place: bobPlace, Reply: protocol.Refuse, Busy: true,
 				Profile: &invitation.Profile{Name: "Bob", Picture: "https://example.com/bob.png"},
 			}},
 		},
 	}},
 	"max_talk": {From: aliceHome, To: bobHome, SentAt: now, Sync: &facts.Sync{
 		ID: sampleID, Side: invitation.Callee, Facts: facts.Facts{
-			Invite: &invitation.Terms{ID: sampleID, Caller: "alice", Device: "phone", Callee: "bob", MaxTalkSeconds: 900},
+			Invite: &protocol.Terms{ID: sampleID, Caller: "alice", Device: "phone", Callee: "bob", MaxTalkSeconds: 900},
 		},
 	}},
 	"important": {
 		From: aliceHome, To: bobEntry, SentAt: now,
 		Sync: &facts.Sync{ID: sampleID, Side: invitation.Callee, Ring: true, Facts: facts.Facts{
-			Invite: &invitation.Terms{ID: sampleID, Caller: "alice", Device: "phone", Callee: "bob", Important: true},
+			Invite: &protocol.Terms{ID: sampleID, Caller: "alice", Device: "phone", Callee: "bob", Important: true},
 		}},
 	},
 	"registered": {From: bobEntry, To: bobHome, SentAt: now, Registered: &facts.Registered{
@@ -135,24 +137,24 @@ var homes = map[string]*facts.Message{
 	"offer": {From: aliceHome, To: bobEntry, SentAt: now, Sync: &facts.Sync{
 		ID: sampleID, Side: invitation.Callee, WantReply: true, Ring: true, Facts: facts.Facts{
 			Invite: sampleTerms, Caller: alicePlace,
-			Deadlines: [3]invitation.Time{now.Add(30 * time.Second)},
+			Deadlines: [3]mono.Time{now.Add(30 * time.Second)},
 		},
 	}},
 	"seen": {From: bobHome, To: aliceHome, Route: facts.Forwarded, SentAt: now.Add(-time.Second), Sync: &facts.Sync{
 		ID: sampleID, Side: invitation.Caller, Facts: facts.Facts{
 			Recipients: []facts.Recipient{{Name: "tablet", Place: bobPlace, Seen: true}},
-			Deadlines:  [3]invitation.Time{1: now.Add(time.Minute)},
+			Deadlines:  [3]mono.Time{1: now.Add(time.Minute)},
 		},
 	}},
 	"accept": {From: bobHome, To: aliceHome, SentAt: now, Sync: &facts.Sync{
 		ID: sampleID, Side: invitation.Caller, WantReply: true, Facts: facts.Facts{Recipients: []facts.Recipient{{
-			Name: "tablet", Place: bobPlace, Seen: true, Reply: invitation.Accept, Response: "好\xff",
+			Name: "tablet", Place: bobPlace, Seen: true, Reply: protocol.Accept, Response: "好\xff",
 		}}},
 	}},
 	"confirmed": {From: aliceHome, To: bobHome, SentAt: now, Sync: &facts.Sync{
 		ID: sampleID, Side: invitation.Callee, WantReply: true, Facts: facts.Facts{
 			Caller: alicePlace, Confirmed: "tablet", Decision: facts.Decision{Number: alicePlace.Number, Answerer: "tablet"},
-			Deadlines: [3]invitation.Time{2: now.Add(15 * time.Second)},
+			Deadlines: [3]mono.Time{2: now.Add(15 * time.Second)},
 		},
 	}},
 	"accepted": {

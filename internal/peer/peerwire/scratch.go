@@ -4,6 +4,8 @@ import (
 	"sync"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
@@ -78,7 +80,7 @@ func (s *addressScratch) empty() *peerpb.HomeAddress {
 }
 
 // remaining applies the package's function remaining to the deadline of a stage.
-func (s *scratch) remaining(f *facts.Facts, stage invitation.Stage, now invitation.Time) *int64 {
+func (s *scratch) remaining(f *facts.Facts, stage protocol.Stage, now mono.Time) *int64 {
 	if f.Deadlines[stage] == 0 {
 		return nil
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/ringfleet/ringfleet/internal/core/call"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
@@ -96,7 +97,7 @@ func seatOf(p *peerpb.CallSeat) (call.Seat, error) {
 	var errs [6]error
 	s.Source, errs[0] = code[call.Source](p.GetSource(), "source")
 	s.Witness, errs[1] = code[call.Witness](p.GetWitness(), "witness")
-	s.Media, errs[2] = code[invitation.Media](p.GetMedia(), "media")
+	s.Media, errs[2] = code[protocol.Media](p.GetMedia(), "media")
 	s.Vacated, errs[3] = code[invitation.CallEndReason](p.GetVacated(), "reason")
 	s.Inputs.Microphone, errs[4] = code[invitation.Microphone](p.GetMicrophone(), "microphone")
 	s.Inputs.MicrophoneSilence, errs[5] = code[invitation.MicrophoneSilence](p.GetMicrophoneSilence(), "silence")

@@ -1,15 +1,16 @@
 package peerwire
 
 import (
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
 // termsMessage converts terms for the wire. It returns nil for nil.
-func termsMessage(t *invitation.Terms) *peerpb.Terms { return new(termsScratch).set(t) }
+func termsMessage(t *protocol.Terms) *peerpb.Terms { return new(termsScratch).set(t) }
 
 // set returns nil for nil.
-func (s *termsScratch) set(t *invitation.Terms) *peerpb.Terms {
+func (s *termsScratch) set(t *protocol.Terms) *peerpb.Terms {
 	if t == nil {
 		return nil
 	}
@@ -38,7 +39,7 @@ func (s *termsScratch) set(t *invitation.Terms) *peerpb.Terms {
 }
 
 // terms is the inverse of termsMessage. It returns nil for nil.
-func terms(p *peerpb.Terms) (*invitation.Terms, error) {
+func terms(p *peerpb.Terms) (*protocol.Terms, error) {
 	if p == nil {
 		return nil, nil //nolint:nilnil // terms are optional
 	}
@@ -50,7 +51,7 @@ func terms(p *peerpb.Terms) (*invitation.Terms, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &invitation.Terms{
+	return &protocol.Terms{
 		ID:             id,
 		Caller:         invitation.User(p.GetCaller()),
 		Device:         invitation.Device(p.GetCallerDevice()),

@@ -5,6 +5,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
 	"github.com/ringfleet/ringfleet/internal/wire"
@@ -21,8 +22,8 @@ import (
 const MaxPage = 100
 
 // Terms returns the terms of a request, with the id, and InvalidArgument if they are not valid.
-func Terms(r *apipb.SendInvitationRequest) (invitation.Terms, invitation.CallError) {
-	terms := invitation.Terms{
+func Terms(r *apipb.SendInvitationRequest) (protocol.Terms, invitation.CallError) {
+	terms := protocol.Terms{
 		Caller: invitation.User(r.GetCaller()), Device: invitation.Agent, Callee: invitation.User(r.GetCallee()),
 		Content: r.GetContent(), ChannelID: r.GetChannelId(), Timers: Timers(r.GetTimers()),
 	}

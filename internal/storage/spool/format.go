@@ -15,9 +15,9 @@ import (
 	"strings"
 
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/saved"
 	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
-	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // A file begins with a line that has the marker, the version, and the Origin as JSON. Each further line is a record:
@@ -67,13 +67,13 @@ func parseRecord(line []byte) (r record, ok bool) {
 	return r, errors.Join(errs[:]...) == nil
 }
 
-func encodeEvent(e *invitation.Event) (string, error) {
+func encodeEvent(e *protocol.Event) (string, error) {
 	data, err := peerwire.EncodeEvent(&events.Undelivered{Event: *e})
 	return base64.StdEncoding.EncodeToString(data), err
 }
 
 // decodeEvent returns nil for an event that this version cannot read.
-func decodeEvent(text string) *invitation.Event {
+func decodeEvent(text string) *protocol.Event {
 	data, err := base64.StdEncoding.DecodeString(text)
 	if err != nil {
 		return nil

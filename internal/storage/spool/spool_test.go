@@ -13,6 +13,7 @@ import (
 	"runtime"
 	"testing"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/saved"
 	"github.com/ringfleet/ringfleet/internal/storage/spool"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -52,7 +53,7 @@ func keyOf(number int) saved.Key { return saved.Key{At: int64(number), Hash: -in
 
 func eventsOf(held bool, numbers ...int) (all []saved.Event) {
 	for _, n := range numbers {
-		e := &invitation.Event{
+		e := &protocol.Event{
 			Kind: invitation.EventEnded, ID: invitation.ID{1, byte(n)}, At: int64(n) * 1_000, Outcome: invitation.Accepted,
 			Caller: invitation.User(fmt.Sprint("caller-", n)), Callee: "bob",
 		}

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 )
 
 const million = 1_000_000
@@ -25,7 +25,7 @@ func BenchmarkWheel(b *testing.B) {
 	w := newWheel(now, usualTick, never)
 	defer w.Stop()
 	timers := newTimers(million)
-	far := func(i int) invitation.Time {
+	far := func(i int) mono.Time {
 		return now().Add(time.Hour + time.Duration(i%60_000)*time.Millisecond)
 	}
 	for i := range timers {

@@ -6,16 +6,16 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 )
 
 // jumpy is a clock that can be set forward, which simulates a paused process.
 type jumpy struct {
-	clock func() invitation.Time
+	clock func() mono.Time
 	ahead atomic.Int64
 }
 
-func (c *jumpy) Now() invitation.Time { return c.clock().Add(time.Duration(c.ahead.Load())) }
+func (c *jumpy) Now() mono.Time { return c.clock().Add(time.Duration(c.ahead.Load())) }
 
 // TestStall: after a pause the wheel calls Stall before it fires a deadline that passed during the pause. A short pause
 // does not cause a call.
@@ -74,7 +74,7 @@ func TestLongPauseIsKnownBeforeTheNextTurn(t *testing.T) {
 		w.config.LongPause = 3 * time.Second
 		defer w.Stop()
 		w.Arm(&newOwned(func() {}).Timer, clock.Now().Add(time.Hour))
-		pause := func(d time.Duration) invitation.Time {
+		pause := func(d time.Duration) mono.Time {
 			time.Sleep(10 * time.Second)
 			synctest.Wait()
 			clock.ahead.Add(int64(d))

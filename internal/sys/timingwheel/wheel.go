@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 )
 
 const (
@@ -37,7 +37,7 @@ type Wheel[T any] struct {
 	armed   int              // the number of armed timers
 	turning bool             // a turn is scheduled or running
 	stopped bool             // no more timers fire
-	rested  invitation.Time  // when the wait for the next tick began
+	rested  mono.Time        // when the wait for the next tick began
 	next    int64            // the tick that is being waited for
 	alarm   *time.Timer      // calls turn when the tick `next` is reached
 	slots   [slots]*Timer[T] // by their tick
@@ -50,7 +50,7 @@ type Wheel[T any] struct {
 
 // Config configures a [Wheel].
 type Config[T any] struct {
-	Now  func() invitation.Time
+	Now  func() mono.Time
 	Tick time.Duration
 	// Expire is called with the owner of a timer that is due. It runs under the wheel's lock, so it must not block or arm
 	// a timer. It is not called for a timer after Disarm has returned.
@@ -87,14 +87,14 @@ func New[T any](config Config[T]) *Wheel[T] {
 func (w *Wheel[T]) passed() int64 { return int64(w.config.Now()) / int64(w.config.Tick) }
 
 // Arm sets or moves t to a deadline, which must not be 0. A deadline that has passed is due at the next tick.
-func (w *Wheel[T]) Arm(t *Timer[T], deadline invitation.Time) {
+func (w *Wheel[T]) Arm(t *Timer[T], deadline mono.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.arm(t, deadline)
 }
 
 // ArmIdle is like Arm, but it does nothing if t is already armed.
-func (w *Wheel[T]) ArmIdle(t *Timer[T], deadline invitation.Time) {
+func (w *Wheel[T]) ArmIdle(t *Timer[T], deadline mono.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if t.prev == nil {
@@ -102,7 +102,7 @@ func (w *Wheel[T]) ArmIdle(t *Timer[T], deadline invitation.Time) {
 	}
 }
 
-func (w *Wheel[T]) arm(t *Timer[T], deadline invitation.Time) {
+func (w *Wheel[T]) arm(t *Timer[T], deadline mono.Time) {
 	tick := max(int64(deadline-1)/int64(w.config.Tick)+1, w.cursor+1) // rounded up
 	if t.prev != nil && t.tick == tick {
 		return
@@ -150,10 +150,10 @@ func (w *Wheel[T]) Stop() {
 }
 
 // tickAfter returns the first tick after a time.
-func (w *Wheel[T]) tickAfter(t invitation.Time) int64 { return int64(t)/int64(w.config.Tick) + 1 }
+func (w *Wheel[T]) tickAfter(t mono.Time) int64 { return int64(t)/int64(w.config.Tick) + 1 }
 
 // await schedules the next turn for a tick, but not before the first tick after now.
-func (w *Wheel[T]) await(now invitation.Time, tick int64) {
+func (w *Wheel[T]) await(now mono.Time, tick int64) {
 	w.waitsSince.Store(int64(w.rested))
 	w.next = max(tick, w.tickAfter(now))
 	w.alarm = time.AfterFunc(time.Duration(w.next)*w.config.Tick-time.Duration(now), w.turn)
@@ -170,11 +170,11 @@ func (w *Wheel[T]) nextUsed() int64 {
 
 // PausedAt returns when the last long pause of the process began, or 0 if there was none. Unlike Config.Stall it does
 // not depend on the wheel's goroutine being the first to run after the pause.
-func (w *Wheel[T]) PausedAt(now invitation.Time) invitation.Time {
-	if since := invitation.Time(w.waitsSince.Load()); since != 0 && now.Sub(since) >= w.config.LongPause {
+func (w *Wheel[T]) PausedAt(now mono.Time) mono.Time {
+	if since := mono.Time(w.waitsSince.Load()); since != 0 && now.Sub(since) >= w.config.LongPause {
 		return since
 	}
-	return invitation.Time(w.pausedAt.Load())
+	return mono.Time(w.pausedAt.Load())
 }
 
 // turn handles one tick.

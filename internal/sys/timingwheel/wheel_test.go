@@ -9,7 +9,7 @@ import (
 	"time"
 	"unsafe"
 
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 )
 
 // owned is an owner of a timer.
@@ -29,18 +29,18 @@ func never() bool { return false }
 const usualTick = 50 * time.Millisecond
 
 // newClock returns a clock that shows a minute now.
-func newClock() func() invitation.Time {
+func newClock() func() mono.Time {
 	start := time.Now().Add(-time.Minute)
-	return func() invitation.Time { return invitation.Time(time.Since(start)) }
+	return func() mono.Time { return mono.Time(time.Since(start)) }
 }
 
-func newWheel(now func() invitation.Time, tick time.Duration, between func() bool) *Wheel[owned] {
+func newWheel(now func() mono.Time, tick time.Duration, between func() bool) *Wheel[owned] {
 	return New(Config[owned]{Now: now, Tick: tick, Between: between, Expire: func(o *owned) { o.fired() }})
 }
 
 // still returns a wheel that the test turns.
 func still(between func() bool) *Wheel[owned] {
-	w := newWheel(func() invitation.Time { return 0 }, 1, between)
+	w := newWheel(func() mono.Time { return 0 }, 1, between)
 	w.turning = true
 	return w
 }
@@ -61,7 +61,7 @@ func checkAgainstFormula(t *testing.T, tick time.Duration) {
 	random := rand.New(rand.NewPCG(1, uint64(tick)))
 	clock := newClock()
 	w := newWheel(clock, tick, never)
-	want := make([]invitation.Time, timers) // when each should fire; 0 means never
+	want := make([]mono.Time, timers) // when each should fire; 0 means never
 	all := make([]*owned, timers)
 	fired := 0
 	for i := range all {
@@ -86,7 +86,7 @@ func checkAgainstFormula(t *testing.T, tick time.Duration) {
 		ahead := time.Duration(random.Int64N(int64(horizon)>>random.IntN(24)+1)) - tick
 		deadline := max(clock().Add(ahead), 1)
 		later := max(deadline, clock()+1) // a tick that has passed is over
-		want[i] = (later + invitation.Time(tick) - 1) / invitation.Time(tick) * invitation.Time(tick)
+		want[i] = (later + mono.Time(tick) - 1) / mono.Time(tick) * mono.Time(tick)
 		w.Arm(&all[i].Timer, deadline)
 	}
 	time.Sleep(horizon + 2*tick)
@@ -106,7 +106,7 @@ func TestWheelSleepsWhileItIsEmpty(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		clock := newClock()
 		var reads atomic.Int64
-		w := newWheel(func() invitation.Time { reads.Add(1); return clock() }, usualTick, never)
+		w := newWheel(func() mono.Time { reads.Add(1); return clock() }, usualTick, never)
 		defer w.Stop()
 		ticks := func(what string, want int64) {
 			t.Helper()
@@ -134,7 +134,7 @@ func TestWheelCatchesUpAfterAStall(t *testing.T) {
 	const rounds, stall = 5, 3
 	for tick := int64(1); tick <= rounds*slots; tick += 97 {
 		o := newOwned(func() { fired[tick]++ })
-		w.Arm(&o.Timer, invitation.Time(tick))
+		w.Arm(&o.Timer, mono.Time(tick))
 	}
 	w.advance(10)
 	w.advance(stall*slots + 5)
@@ -284,8 +284,8 @@ func TestTimersAreSmallAndAllocateNothing(t *testing.T) {
 	fired := 0
 	o := newOwned(func() { fired++ })
 	n := testing.AllocsPerRun(1_000, func() {
-		w.Arm(&o.Timer, invitation.Time(w.cursor+2))
-		w.Arm(&o.Timer, invitation.Time(w.cursor+1))
+		w.Arm(&o.Timer, mono.Time(w.cursor+2))
+		w.Arm(&o.Timer, mono.Time(w.cursor+1))
 		w.advance(w.cursor + 1)
 	})
 	if n != 0 || fired < 1_000 {
@@ -313,14 +313,14 @@ func TestWheelSkipsEmptySlots(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		clock := newClock()
 		var reads atomic.Int64
-		w := newWheel(func() invitation.Time { reads.Add(1); return clock() }, usualTick, never)
+		w := newWheel(func() mono.Time { reads.Add(1); return clock() }, usualTick, never)
 		defer w.Stop()
 		w.Arm(&newOwned(func() {}).Timer, clock().Add(time.Hour))
 		time.Sleep(400 * usualTick)
 		if n := reads.Load(); n > 2*(400/maxSleep+2) { // twice for each turn
 			t.Errorf("the clock was read %d times in 400 ticks", n)
 		}
-		fired := make(chan invitation.Time, 1)
+		fired := make(chan mono.Time, 1)
 		o := newOwned(func() { fired <- clock() })
 		for i := range 40 {
 			time.Sleep(time.Duration(i) * usualTick / 7)

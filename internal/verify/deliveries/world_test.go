@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/saved"
 	"github.com/ringfleet/ringfleet/internal/storage"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
@@ -41,7 +42,7 @@ type world struct {
 // emitted is an event with what the judge must know about it.
 type emitted struct {
 	id     string
-	event  *invitation.Event
+	event  *protocol.Event
 	answer answer
 	by     *process
 	at     time.Time
@@ -192,14 +193,14 @@ func (w *world) emit(p *process, last answer, kinds ...invitation.EventKind) *em
 	return previous
 }
 
-func newEvent(kind invitation.EventKind, call uint64) *invitation.Event {
-	e := &invitation.Event{
+func newEvent(kind invitation.EventKind, call uint64) *protocol.Event {
+	e := &protocol.Event{
 		Kind: kind, At: time.Now().UnixMicro(), Caller: "ann", Callee: "ben", Outcome: invitation.Accepted,
 		Remaining: 30 * time.Second,
 	}
 	binary.BigEndian.PutUint64(e.ID[8:], call)
 	if kind == invitation.EventCallEnded {
-		e.CallEnd = &invitation.CallEnd{Reason: invitation.CallHungUp, Talk: time.Minute}
+		e.CallEnd = &protocol.CallEnd{Reason: invitation.CallHungUp, Talk: time.Minute}
 	}
 	return e
 }

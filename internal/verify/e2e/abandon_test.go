@@ -16,6 +16,7 @@ import (
 	"github.com/gobwas/ws"
 
 	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/sys/osproc"
 	"github.com/ringfleet/ringfleet/internal/verify/testmain"
@@ -115,8 +116,8 @@ func abandonOne(url string, i int) (net.Conn, error) {
 	if _, err = ws.ReadFrame(r); err != nil || i%4 == 2 { //nolint:staticcheck // the node is trusted with lengths
 		return conn, err
 	}
-	_, err = conn.Write(say(wire.ClientFrame{Up: invitation.Up{Call: &invitation.Call{
-		Request: invitation.Send, RequestID: 1, Key: "key", Callee: invitation.User(fmt.Sprint("gone-", i-1)),
+	_, err = conn.Write(say(wire.ClientFrame{Up: protocol.Up{Call: &protocol.Call{
+		Request: protocol.Send, RequestID: 1, Key: "key", Callee: invitation.User(fmt.Sprint("gone-", i-1)),
 	}}}))
 	return conn, err
 }
@@ -196,7 +197,7 @@ func TestReaderThatStops(t *testing.T) {
 		t.Fatalf("the send was answered with %+v", a)
 	}
 	for i := range uint64(queries) {
-		query := invitation.Up{Call: &invitation.Call{Request: invitation.Query, RequestID: i + 1, ID: a.ID}}
+		query := protocol.Up{Call: &protocol.Call{Request: protocol.Query, RequestID: i + 1, ID: a.ID}}
 		if _, err := conn.Write(compile(ws.NewBinaryFrame(encode(t, wire.Binary, wire.ClientFrame{Up: query})))); err != nil {
 			break // it has ended
 		}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -37,18 +38,18 @@ func TestBadInput(t *testing.T) {
 // badRequests are invalid requests in valid frames: each gets an answer, and the connection stays open.
 func (w *world) badRequests(t *testing.T) {
 	alice := w.online("alice", "phone")
-	for name, change := range map[string]func(*invitation.Call){
-		"content of 8,193 bytes":   func(c *invitation.Call) { c.Content = strings.Repeat("x", 8_193) },
-		"channel id of 65 bytes":   func(c *invitation.Call) { c.ChannelID = strings.Repeat("x", 65) },
-		"key of 65 bytes":          func(c *invitation.Call) { c.Key = strings.Repeat("x", 65) },
-		"no user":                  func(c *invitation.Call) { c.Callee = "" },
-		"key with a slash":         func(c *invitation.Call) { c.Key = "no/key" },
-		"user of 256 bytes":        func(c *invitation.Call) { c.Callee = invitation.User(strings.Repeat("x", 256)) },
-		"user with a line break":   func(c *invitation.Call) { c.Callee = "no\nbody" },
-		"user with a zero byte":    func(c *invitation.Call) { c.Callee = "no\x00body" },
-		"user that is not ASCII":   func(c *invitation.Call) { c.Callee = "nöbody" },
-		"oneself":                  func(c *invitation.Call) { c.Callee = "alice" },
-		"a timer that is too long": func(c *invitation.Call) { c.Timers.NoResponse = 601 * time.Second },
+	for name, change := range map[string]func(*protocol.Call){
+		"content of 8,193 bytes":   func(c *protocol.Call) { c.Content = strings.Repeat("x", 8_193) },
+		"channel id of 65 bytes":   func(c *protocol.Call) { c.ChannelID = strings.Repeat("x", 65) },
+		"key of 65 bytes":          func(c *protocol.Call) { c.Key = strings.Repeat("x", 65) },
+		"no user":                  func(c *protocol.Call) { c.Callee = "" },
+		"key with a slash":         func(c *protocol.Call) { c.Key = "no/key" },
+		"user of 256 bytes":        func(c *protocol.Call) { c.Callee = invitation.User(strings.Repeat("x", 256)) },
+		"user with a line break":   func(c *protocol.Call) { c.Callee = "no\nbody" },
+		"user with a zero byte":    func(c *protocol.Call) { c.Callee = "no\x00body" },
+		"user that is not ASCII":   func(c *protocol.Call) { c.Callee = "nöbody" },
+		"oneself":                  func(c *protocol.Call) { c.Callee = "alice" },
+		"a timer that is too long": func(c *protocol.Call) { c.Timers.NoResponse = 601 * time.Second },
 	} {
 		call := alice.invite("bob")
 		change(&call)
@@ -56,8 +57,8 @@ func (w *world) badRequests(t *testing.T) {
 			t.Errorf("%s: %+v, want INVALID_ARGUMENT", name, a)
 		}
 	}
-	for _, call := range []invitation.Call{{Content: "0123"}, {ChannelID: "0123"}, {Callee: "0123"}, {Key: "0123"}} {
-		call.Request = invitation.Send
+	for _, call := range []protocol.Call{{Content: "0123"}, {ChannelID: "0123"}, {Callee: "0123"}, {Key: "0123"}} {
+		call.Request = protocol.Send
 		if a := alice.request0123(call, "\xff\xfe\xfd\xfc"); a.Error != invitation.InvalidArgument {
 			t.Errorf("invalid UTF-8: %+v, want INVALID_ARGUMENT", a)
 		}
@@ -66,34 +67,34 @@ func (w *world) badRequests(t *testing.T) {
 	id := alice.send("bob")
 	bob.rings()
 	unknown := invitation.NewID("alice", "phone", "never sent")
-	for _, request := range []invitation.Request{
-		invitation.Cancel, invitation.Accept, invitation.Refuse, invitation.Query,
+	for _, request := range []protocol.Request{
+		protocol.Cancel, protocol.Accept, protocol.Refuse, protocol.Query,
 	} {
-		if a := alice.request(invitation.Call{Request: request, ID: unknown}); a.Error != invitation.NotFound {
+		if a := alice.request(protocol.Call{Request: request, ID: unknown}); a.Error != invitation.NotFound {
 			t.Errorf("%v of an unknown id: %+v, want NOT_FOUND", request, a)
 		}
-		if a := eve.request(invitation.Call{Request: request, ID: id}); a.Error != invitation.NotFound || a.Notice != nil {
+		if a := eve.request(protocol.Call{Request: request, ID: id}); a.Error != invitation.NotFound || a.Notice != nil {
 			t.Errorf("%v of someone else's: %+v, want NOT_FOUND", request, a)
 		}
-		if a := eve.request(invitation.Call{Request: request}); a.Error != invitation.NotFound {
+		if a := eve.request(protocol.Call{Request: request}); a.Error != invitation.NotFound {
 			t.Errorf("%v of a malformed id: %+v, want NOT_FOUND", request, a)
 		}
 	}
-	if a := eve.request(invitation.Call{Request: invitation.Query, ID: id}); a.Error != invitation.NotFound {
+	if a := eve.request(protocol.Call{Request: protocol.Query, ID: id}); a.Error != invitation.NotFound {
 		t.Errorf("a query of someone else's: %+v", a)
 	}
 	eve.seen(id) // reports about another user's invitation have no effect
 	eve.word(invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordConfirmed, Named: "tablet"})
 	eve.word(invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordDone, Local: invitation.LocalCanceled})
 	eve.word(invitation.Word{ID: id, Side: invitation.Callee, Kind: invitation.WordDone, Remote: invitation.RemoteRefused})
-	if a := alice.request(invitation.Call{Request: invitation.Query, ID: id}); a.Notice == nil ||
+	if a := alice.request(protocol.Call{Request: protocol.Query, ID: id}); a.Notice == nil ||
 		a.Notice.Local != invitation.LocalSentToRemote {
 		t.Errorf("after a stranger's words the invitation is at %+v", a)
 	}
 }
 
 // request0123 encodes a request, replaces the text "0123" in the encoded bytes by the given text, and sends the result.
-func (d *device) request0123(call invitation.Call, text string) *invitation.Answer {
+func (d *device) request0123(call protocol.Call, text string) *protocol.Answer {
 	d.w.t.Helper()
 	d.last++
 	call.RequestID = d.last
@@ -103,7 +104,7 @@ func (d *device) request0123(call invitation.Call, text string) *invitation.Answ
 	if call.Key == "" {
 		call.Key = "key"
 	}
-	data, err := wire.EncodeUp(nil, d.codec, wire.ClientFrame{Up: invitation.Up{Call: &call}})
+	data, err := wire.EncodeUp(nil, d.codec, wire.ClientFrame{Up: protocol.Up{Call: &call}})
 	d.w.must(err)
 	d.payload(bytes.ReplaceAll(data, []byte("0123"), []byte(text)))
 	return d.answer(call.RequestID)
@@ -111,8 +112,8 @@ func (d *device) request0123(call invitation.Call, text string) *invitation.Answ
 
 // badFrames are invalid frames: the connection ends with a code for the reason.
 func (w *world) badFrames(t *testing.T) {
-	whole := encode(t, wire.Binary, wire.ClientFrame{Up: invitation.Up{Call: &invitation.Call{
-		Request: invitation.Send, RequestID: 1, Key: "key", Callee: "bob", Content: "hello",
+	whole := encode(t, wire.Binary, wire.ClientFrame{Up: protocol.Up{Call: &protocol.Call{
+		Request: protocol.Send, RequestID: 1, Key: "key", Callee: "bob", Content: "hello",
 	}}})
 	bad, large := invitation.EndBadFrame, invitation.EndFrameTooLarge
 	for _, tt := range []struct {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/gobwas/ws"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -70,7 +71,7 @@ func (w *world) online(user invitation.User, name invitation.Device) *device {
 	return d
 }
 
-func (d *device) login(l invitation.Login) *invitation.Welcome {
+func (d *device) login(l invitation.Login) *protocol.Welcome {
 	d.w.t.Helper()
 	token := ""
 	if d.w.token != nil {
@@ -160,28 +161,28 @@ func (d *device) say(f wire.ClientFrame) {
 	d.payload(data)
 }
 
-func (d *device) word(word invitation.Word) { d.say(wire.ClientFrame{Up: invitation.Up{Word: &word}}) }
+func (d *device) word(word invitation.Word) { d.say(wire.ClientFrame{Up: protocol.Up{Word: &word}}) }
 
 func (d *device) seen(id invitation.ID) {
 	d.word(invitation.Word{ID: id, Side: invitation.Callee, Kind: invitation.WordSeen})
 }
 
 // request sends a request and waits for its answer. Frames that come before the answer are dropped.
-func (d *device) request(call invitation.Call) *invitation.Answer {
+func (d *device) request(call protocol.Call) *protocol.Answer {
 	d.w.t.Helper()
 	return d.answer(d.startRequest(call))
 }
 
 // startRequest sends a request, and returns its request id without waiting for the answer.
-func (d *device) startRequest(call invitation.Call) uint64 {
+func (d *device) startRequest(call protocol.Call) uint64 {
 	d.w.t.Helper()
 	d.last++
 	call.RequestID = d.last
-	d.say(wire.ClientFrame{Up: invitation.Up{Call: &call}})
+	d.say(wire.ClientFrame{Up: protocol.Up{Call: &call}})
 	return call.RequestID
 }
 
-func (d *device) answer(id uint64) *invitation.Answer {
+func (d *device) answer(id uint64) *protocol.Answer {
 	d.w.t.Helper()
 	return d.until("an answer", func(f wire.ServerFrame) bool {
 		return f.Down.Answer != nil && f.Down.Answer.RequestID == id
@@ -189,8 +190,8 @@ func (d *device) answer(id uint64) *invitation.Answer {
 }
 
 // invite returns the request that sends an invitation, with a new key.
-func (d *device) invite(callee invitation.User) invitation.Call {
-	return invitation.Call{Request: invitation.Send, Key: fmt.Sprint("key-", d.last+1), Callee: callee}
+func (d *device) invite(callee invitation.User) protocol.Call {
+	return protocol.Call{Request: protocol.Send, Key: fmt.Sprint("key-", d.last+1), Callee: callee}
 }
 
 // send sends an invitation that the node must accept.
@@ -230,7 +231,7 @@ func (d *device) until(what string, match func(wire.ServerFrame) bool) wire.Serv
 }
 
 // notice drops frames until a view matches.
-func (d *device) notice(match func(*invitation.Notice) bool) *invitation.Notice {
+func (d *device) notice(match func(*protocol.Notice) bool) *protocol.Notice {
 	d.w.t.Helper()
 	return d.until("a view", func(f wire.ServerFrame) bool {
 		return f.Down.Notice != nil && match(f.Down.Notice)
@@ -240,7 +241,7 @@ func (d *device) notice(match func(*invitation.Notice) bool) *invitation.Notice 
 // rings waits until the device is offered an invitation.
 func (d *device) rings() invitation.ID {
 	d.w.t.Helper()
-	return d.notice(func(n *invitation.Notice) bool { return n.Remote == invitation.RemoteInvitationReceived }).ID
+	return d.notice(func(n *protocol.Notice) bool { return n.Remote == invitation.RemoteInvitationReceived }).ID
 }
 
 // ends waits for the end of the connection: the Ending, and the same code in the close frame.

@@ -10,6 +10,7 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -41,11 +42,11 @@ func clusterBubble(t *testing.T, f func(a, b, c *world)) {
 // ringing returns the paired sides of a call to bob that rings. Bob's leg takes an early offer.
 func ringing(from invitation.User, caller, bob *device) (_, _ *side) {
 	id := caller.send("bob")
-	bob.notice(func(n *invitation.Notice) bool { return n.ID == id })
+	bob.notice(func(n *protocol.Notice) bool { return n.ID == id })
 	bob.seen(id)
 	sides := []*side{
-		{device: caller, leg: invitation.Leg{ID: id, LegID: 1, Side: invitation.Caller, Peer: "bob"}},
-		{device: bob, leg: invitation.Leg{ID: id, LegID: 2, Side: invitation.Callee, Peer: from, TakesEarlyOffer: true}},
+		{device: caller, leg: protocol.Leg{ID: id, LegID: 1, Side: invitation.Caller, Peer: "bob"}},
+		{device: bob, leg: protocol.Leg{ID: id, LegID: 2, Side: invitation.Callee, Peer: from, TakesEarlyOffer: true}},
 	}
 	for _, s := range sides {
 		s.report()
@@ -57,7 +58,7 @@ func ringing(from invitation.User, caller, bob *device) (_, _ *side) {
 }
 
 func (s *side) offer(sdp string) {
-	s.talk(invitation.Talk{Message: &invitation.CallMessage{ID: s.leg.ID, PeerLegID: s.peer, EarlyOffer: sdp}})
+	s.talk(protocol.Talk{Message: &protocol.CallMessage{ID: s.leg.ID, PeerLegID: s.peer, EarlyOffer: sdp}})
 }
 
 // wantOffers checks which early offers the device has received since its last frame was read.
@@ -103,8 +104,8 @@ func TestADeviceGetsAnEarlyOfferForOneRingingCallAtATime(t *testing.T) {
 		carol.offer(plainOffer)
 		phone.wantOffers()
 
-		phone.request(invitation.Call{Request: invitation.Refuse, ID: alice.leg.ID})
-		bobForAlice.leg.End = &invitation.CallEnd{Reason: invitation.CallNotAccepted, By: invitation.Callee}
+		phone.request(protocol.Call{Request: protocol.Refuse, ID: alice.leg.ID})
+		bobForAlice.leg.End = &protocol.CallEnd{Reason: invitation.CallNotAccepted, By: invitation.Callee}
 		bobForAlice.report()
 		synctest.Wait()
 		carol.offer(plainOffer)
@@ -156,7 +157,7 @@ func TestHarmfulEarlyOffersAreDropped(t *testing.T) {
 func TestATextCannotCarryAnEarlyOffer(t *testing.T) {
 	clusterBubble(t, func(a, b, _ *world) {
 		alice, bob := ringing("alice", a.online("alice", "phone"), b.online("bob", "phone"))
-		alice.talk(invitation.Talk{Message: &invitation.CallMessage{
+		alice.talk(protocol.Talk{Message: &protocol.CallMessage{
 			ID: alice.leg.ID, PeerLegID: alice.peer, Seq: 1, Text: "hello", EarlyOffer: "c=IN IP4 192.0.2.1",
 		}})
 		if m := bob.message(); m.Text != "hello" || m.EarlyOffer != "" {
@@ -210,7 +211,7 @@ func TestNoSamePathsAfterANewConnection(t *testing.T) {
 				}
 				alice, bob := ringing("alice", devices[0], devices[1])
 				sides := []*side{alice, bob}
-				listsConnected := func(v *invitation.LegView) bool { return v.Peers[0].Connected }
+				listsConnected := func(v *protocol.LegView) bool { return v.Peers[0].Connected }
 				wantSamePaths := func(want bool) {
 					t.Helper()
 					for _, s := range sides {

@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -36,14 +37,14 @@ func remoteOf(w *world, r *client.RemoteInvitation) remoteEnd {
 // localTold waits until the caller's device receives an outcome.
 func localTold(d *device) localEnd {
 	d.w.t.Helper()
-	n := d.notice(func(n *invitation.Notice) bool { return n.Side == invitation.Caller && n.Local.Terminal() })
+	n := d.notice(func(n *protocol.Notice) bool { return n.Side == invitation.Caller && n.Local.Terminal() })
 	return localEnd{n.Local, invitation.LocalError(n.Code), n.Reason}
 }
 
 // remoteTold waits until a callee's device receives an outcome.
 func remoteTold(d *device) remoteEnd {
 	d.w.t.Helper()
-	n := d.notice(func(n *invitation.Notice) bool { return n.Side == invitation.Callee && n.Remote.Terminal() })
+	n := d.notice(func(n *protocol.Notice) bool { return n.Side == invitation.Callee && n.Remote.Terminal() })
 	return remoteEnd{n.Remote, invitation.RemoteError(n.Code), n.Reason}
 }
 

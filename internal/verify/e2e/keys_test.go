@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -15,14 +16,14 @@ func TestKeyForAnotherCall(t *testing.T) {
 	bubble(t, ringfleet.Config{}, func(w *world) {
 		alice, bob, carol := w.connect(wire.JSON), w.online("bob", "tablet"), w.online("carol", "tablet")
 		alice.login(invitation.Login{User: "alice", Device: "browser"})
-		first := invitation.Call{Request: invitation.Send, Key: "room-42", Callee: "bob", Content: "hi", ChannelID: "room"}
+		first := protocol.Call{Request: protocol.Send, Key: "room-42", Callee: "bob", Content: "hi", ChannelID: "room"}
 		id := alice.request(first).ID
 		bob.rings()
-		for what, change := range map[string]func(*invitation.Call){
-			"callee":     func(c *invitation.Call) { c.Callee = "carol" },
-			"content":    func(c *invitation.Call) { c.Content = "hello" },
-			"no content": func(c *invitation.Call) { c.Content = "" },
-			"channel":    func(c *invitation.Call) { c.ChannelID = "hall" },
+		for what, change := range map[string]func(*protocol.Call){
+			"callee":     func(c *protocol.Call) { c.Callee = "carol" },
+			"content":    func(c *protocol.Call) { c.Content = "hello" },
+			"no content": func(c *protocol.Call) { c.Content = "" },
+			"channel":    func(c *protocol.Call) { c.ChannelID = "hall" },
 		} {
 			other := first
 			change(&other)
@@ -33,7 +34,7 @@ func TestKeyForAnotherCall(t *testing.T) {
 		if a := alice.request(first); a.Error != invitation.OK || a.ID != id {
 			t.Errorf("the same again: %+v, want the invitation %v", a, id)
 		}
-		if a := bob.request(invitation.Call{Request: invitation.Accept, ID: id}); a.Error != invitation.OK {
+		if a := bob.request(protocol.Call{Request: protocol.Accept, ID: id}); a.Error != invitation.OK {
 			t.Errorf("the accept: %+v", a)
 		}
 		carol.word(invitation.Word{ID: id, Side: invitation.Callee, Kind: invitation.WordSeen}) // she knows of nothing

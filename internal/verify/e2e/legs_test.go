@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/internal/wire"
@@ -20,14 +21,14 @@ import (
 // side is a device with its leg of a call.
 type side struct {
 	*device
-	leg  invitation.Leg
+	leg  protocol.Leg
 	peer uint32 // the id of the other leg
 }
 
-func (d *device) talk(t invitation.Talk) { d.say(wire.ClientFrame{Up: invitation.Up{Talk: &t}}) }
+func (d *device) talk(t protocol.Talk) { d.say(wire.ClientFrame{Up: protocol.Up{Talk: &t}}) }
 
 // hears drops frames until a Talk matches.
-func (d *device) hears(what string, match func(*invitation.Talk) bool) *invitation.Talk {
+func (d *device) hears(what string, match func(*protocol.Talk) bool) *protocol.Talk {
 	d.w.t.Helper()
 	return d.until(what, func(f wire.ServerFrame) bool { return f.Down.Talk != nil && match(f.Down.Talk) }).Down.Talk
 }
@@ -43,43 +44,43 @@ func (d *device) hearsNothing() {
 	}
 }
 
-func (s *side) report() { s.talk(invitation.Talk{Leg: &s.leg}) }
+func (s *side) report() { s.talk(protocol.Talk{Leg: &s.leg}) }
 
-func (s *side) view(match func(*invitation.LegView) bool) *invitation.LegView {
+func (s *side) view(match func(*protocol.LegView) bool) *protocol.LegView {
 	s.w.t.Helper()
-	return s.hears("a view of the leg", func(t *invitation.Talk) bool { return t.View != nil && match(t.View) }).View
+	return s.hears("a view of the leg", func(t *protocol.Talk) bool { return t.View != nil && match(t.View) }).View
 }
 
 func (s *side) awaitPeer(connected bool) {
 	s.w.t.Helper()
-	matches := func(v *invitation.LegView) bool { return len(v.Peers) == 1 && v.Peers[0].Connected == connected }
+	matches := func(v *protocol.LegView) bool { return len(v.Peers) == 1 && v.Peers[0].Connected == connected }
 	p := s.view(matches).Peers[0]
 	s.peer, s.leg.PeerDevice, s.leg.PeerSeen = p.LegID, p.Device, true
 }
 
-func (s *side) awaitEnd() invitation.CallEnd {
+func (s *side) awaitEnd() protocol.CallEnd {
 	s.w.t.Helper()
-	return *s.view(func(v *invitation.LegView) bool { return v.End != nil }).End
+	return *s.view(func(v *protocol.LegView) bool { return v.End != nil }).End
 }
 
 func (s *side) text(seq uint32, text string) {
-	s.talk(invitation.Talk{Message: &invitation.CallMessage{ID: s.leg.ID, PeerLegID: s.peer, Seq: seq, Text: text}})
+	s.talk(protocol.Talk{Message: &protocol.CallMessage{ID: s.leg.ID, PeerLegID: s.peer, Seq: seq, Text: text}})
 }
 
-func (d *device) message() *invitation.CallMessage {
+func (d *device) message() *protocol.CallMessage {
 	d.w.t.Helper()
-	return d.hears("a message", func(t *invitation.Talk) bool { return t.Message != nil }).Message
+	return d.hears("a message", func(t *protocol.Talk) bool { return t.Message != nil }).Message
 }
 
-func (d *device) rejection() *invitation.MessageError {
+func (d *device) rejection() *protocol.MessageError {
 	d.w.t.Helper()
-	return d.hears("an error", func(t *invitation.Talk) bool { return t.Error != nil }).Error
+	return d.hears("an error", func(t *protocol.Talk) bool { return t.Error != nil }).Error
 }
 
 // legs returns the two sides of a call from alice to bob, which have reported their legs.
 func legs(id invitation.ID, alice, bob *device) (caller, callee *side) {
-	caller = &side{device: alice, leg: invitation.Leg{ID: id, LegID: 1, Side: invitation.Caller, Peer: "bob"}}
-	callee = &side{device: bob, leg: invitation.Leg{ID: id, LegID: 2, Side: invitation.Callee, Peer: "alice"}}
+	caller = &side{device: alice, leg: protocol.Leg{ID: id, LegID: 1, Side: invitation.Caller, Peer: "bob"}}
+	callee = &side{device: bob, leg: protocol.Leg{ID: id, LegID: 2, Side: invitation.Callee, Peer: "alice"}}
 	caller.report()
 	callee.report()
 	return caller, callee
@@ -94,13 +95,13 @@ func (w *world) talking() (caller, callee *side) {
 	caller, callee = legs(id, alice, bob)
 	caller.awaitPeer(true)
 	callee.awaitPeer(true)
-	bob.request(invitation.Call{Request: invitation.Accept, ID: id})
+	bob.request(protocol.Call{Request: protocol.Accept, ID: id})
 	alice.word(invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordConfirmed, Named: "phone"})
-	bob.notice(func(n *invitation.Notice) bool { return n.Remote == invitation.RemoteAccepted })
+	bob.notice(func(n *protocol.Notice) bool { return n.Remote == invitation.RemoteAccepted })
 	bob.word(invitation.Word{
 		ID: id, Side: invitation.Callee, Kind: invitation.WordDone, Remote: invitation.RemoteAccepted,
 	})
-	alice.notice(func(n *invitation.Notice) bool { return n.Local == invitation.LocalAcceptedByRemote })
+	alice.notice(func(n *protocol.Notice) bool { return n.Local == invitation.LocalAcceptedByRemote })
 	alice.word(invitation.Word{
 		ID: id, Side: invitation.Caller, Kind: invitation.WordDone, Local: invitation.LocalAcceptedByRemote,
 	})
@@ -118,14 +119,14 @@ func (w *world) isBusy(user invitation.User) bool {
 	carol := w.online("carol", invitation.Device(time.Now().Format("150405")+string(user)))
 	id := carol.send(user)
 	time.Sleep(time.Second)
-	return carol.request(invitation.Call{Request: invitation.Cancel, ID: id}).Notice.Reason == invitation.CalleeBusy
+	return carol.request(protocol.Call{Request: protocol.Cancel, ID: id}).Notice.Reason == invitation.CalleeBusy
 }
 
 func TestLegsTalkAndHangUp(t *testing.T) {
 	bubble(t, ringfleet.Config{}, func(w *world) {
 		alice, bob := w.talking()
 		alice.text(1, "offer")
-		want := invitation.CallMessage{ID: alice.leg.ID, PeerLegID: alice.leg.LegID, Seq: 1, Text: "offer"}
+		want := protocol.CallMessage{ID: alice.leg.ID, PeerLegID: alice.leg.LegID, Seq: 1, Text: "offer"}
 		if got := bob.message(); *got != want {
 			w.t.Errorf("bob got %+v, want %+v", got, want)
 		}
@@ -135,7 +136,7 @@ func TestLegsTalkAndHangUp(t *testing.T) {
 			w.t.Error("after an hour of the call its users are not busy")
 		}
 
-		end := invitation.CallEnd{Reason: invitation.CallHungUp, By: invitation.Callee, Text: "bye"}
+		end := protocol.CallEnd{Reason: invitation.CallHungUp, By: invitation.Callee, Text: "bye"}
 		bob.leg.End = new(end)
 		bob.report()
 		end.Talk = time.Since(start)
@@ -144,8 +145,8 @@ func TestLegsTalkAndHangUp(t *testing.T) {
 		}
 		alice.leg.End = &end
 		alice.report()
-		alice.view(func(v *invitation.LegView) bool { return v.Settled })
-		bob.view(func(v *invitation.LegView) bool { return v.Settled })
+		alice.view(func(v *protocol.LegView) bool { return v.Settled })
+		bob.view(func(v *protocol.LegView) bool { return v.Settled })
 		w.after(start, end.Talk)
 		if w.isBusy("alice") || w.isBusy("bob") {
 			w.t.Error("after the call a user is busy")
@@ -161,7 +162,7 @@ func TestLegOfCrashedAppEndsAfterGrace(t *testing.T) {
 		bob.conn.Close()
 		alice.awaitPeer(false)
 		w.after(start, 0)
-		want := invitation.CallEnd{Reason: invitation.CallLost, By: invitation.Callee, Talk: 7 * time.Second}
+		want := protocol.CallEnd{Reason: invitation.CallLost, By: invitation.Callee, Talk: 7 * time.Second}
 		if got := alice.awaitEnd(); got != want {
 			w.t.Errorf("alice got %+v, want %+v", got, want)
 		}
@@ -174,7 +175,7 @@ func TestLegOfCrashedAppEndsAfterGrace(t *testing.T) {
 
 func TestLegEndsWithItsLogin(t *testing.T) {
 	for want, endLogin := range map[invitation.CallEndReason]func(w *world, bob *side){
-		invitation.CallLoggedOut: func(_ *world, bob *side) { bob.say(wire.ClientFrame{Up: invitation.Up{Logout: true}}) },
+		invitation.CallLoggedOut: func(_ *world, bob *side) { bob.say(wire.ClientFrame{Up: protocol.Up{Logout: true}}) },
 		invitation.CallLost:      func(w *world, _ *side) { w.online("bob", "phone") },
 	} {
 		bubble(t, ringfleet.Config{}, func(w *world) {
@@ -193,7 +194,7 @@ func TestLegEndsWithItsLogin(t *testing.T) {
 func TestStrangerCannotJoinCall(t *testing.T) {
 	bubble(t, ringfleet.Config{}, func(w *world) {
 		alice, _ := w.talking()
-		carol := &side{device: w.online("carol", "phone"), peer: alice.leg.LegID, leg: invitation.Leg{
+		carol := &side{device: w.online("carol", "phone"), peer: alice.leg.LegID, leg: protocol.Leg{
 			ID: alice.leg.ID, LegID: 2, Side: invitation.Callee, Peer: "alice", PeerDevice: "phone", Answered: true,
 		}}
 		carol.text(1, "without a leg")
@@ -203,7 +204,7 @@ func TestStrangerCannotJoinCall(t *testing.T) {
 		carol.report()
 		carol.text(1, "with a leg")
 		carol.hearsNothing()
-		carol.leg.End = &invitation.CallEnd{Reason: invitation.CallHungUp, By: invitation.Callee}
+		carol.leg.End = &protocol.CallEnd{Reason: invitation.CallHungUp, By: invitation.Callee}
 		carol.report()
 		alice.hearsNothing()
 	})
@@ -269,7 +270,7 @@ func TestAcknowledgementsAreFree(t *testing.T) {
 			time.Sleep(110 * time.Millisecond)
 			alice.text(seq+1, "flood")
 			bob.message()
-			bob.talk(invitation.Talk{Message: &invitation.CallMessage{ID: bob.leg.ID, PeerLegID: bob.peer, Ack: seq + 1}})
+			bob.talk(protocol.Talk{Message: &protocol.CallMessage{ID: bob.leg.ID, PeerLegID: bob.peer, Ack: seq + 1}})
 			alice.message()
 			bob.text(seq+1, "reply") // with the acknowledgements, twice the rate
 			if got := alice.message(); got.Seq != seq+1 {
@@ -294,19 +295,19 @@ func TestFloodToDeviceThatDoesNotAnswer(t *testing.T) {
 		if n := len(bob.frames); n == 0 || n > 12 {
 			w.t.Errorf("bob was sent %d frames, want about 256 KB", n)
 		}
-		bob.talk(invitation.Talk{Message: &invitation.CallMessage{ID: bob.leg.ID, PeerLegID: bob.peer, Ack: 1}})
+		bob.talk(protocol.Talk{Message: &protocol.CallMessage{ID: bob.leg.ID, PeerLegID: bob.peer, Ack: 1}})
 		time.Sleep(900 * time.Millisecond)
 		alice.text(251, "last")
-		bob.hears("the last message", func(t *invitation.Talk) bool { return t.Message != nil && t.Message.Seq == 251 })
+		bob.hears("the last message", func(t *protocol.Talk) bool { return t.Message != nil && t.Message.Seq == 251 })
 	})
 }
 
 func TestPeerMessageFrames(t *testing.T) {
-	hello := func(to invitation.User) invitation.Talk {
-		return invitation.Talk{Peer: &invitation.PeerMessage{Peer: to, Stream: 7, Seq: 1, Text: "hello"}}
+	hello := func(to invitation.User) protocol.Talk {
+		return protocol.Talk{Peer: &protocol.PeerMessage{Peer: to, Stream: 7, Seq: 1, Text: "hello"}}
 	}
-	receipt := func(d *device) invitation.PeerReceipt {
-		return *d.hears("a receipt", func(t *invitation.Talk) bool { return t.Receipt != nil }).Receipt
+	receipt := func(d *device) protocol.PeerReceipt {
+		return *d.hears("a receipt", func(t *protocol.Talk) bool { return t.Receipt != nil }).Receipt
 	}
 	bubble(t, ringfleet.Config{}, func(w *world) {
 		alice := w.online("alice", "phone")
@@ -324,19 +325,19 @@ func TestPeerMessageFrames(t *testing.T) {
 		}
 		bob := w.online("bob", "phone")
 		alice.talk(hello("bob"))
-		got := bob.hears("the message", func(t *invitation.Talk) bool { return t.Peer != nil }).Peer
+		got := bob.hears("the message", func(t *protocol.Talk) bool { return t.Peer != nil }).Peer
 		if *got != *hello("alice").Peer {
 			w.t.Errorf("bob got %+v", got)
 		}
-		bob.talk(invitation.Talk{Receipt: &invitation.PeerReceipt{Peer: "alice", Stream: 7, Seq: 1}})
-		if got, want := receipt(alice), (invitation.PeerReceipt{Peer: "bob", Stream: 7, Seq: 1}); got != want {
+		bob.talk(protocol.Talk{Receipt: &protocol.PeerReceipt{Peer: "alice", Stream: 7, Seq: 1}})
+		if got, want := receipt(alice), (protocol.PeerReceipt{Peer: "bob", Stream: 7, Seq: 1}); got != want {
 			w.t.Errorf("alice got %+v, want %+v", got, want)
 		}
 		carol.talk(hello("alice"))
 		if e := carol.rejection(); e.Error != invitation.Forbidden {
 			w.t.Errorf("from a user who may not invite the other: got %+v", e)
 		}
-		carol.talk(invitation.Talk{Receipt: &invitation.PeerReceipt{Peer: "alice", Stream: 7, Seq: 1}})
+		carol.talk(protocol.Talk{Receipt: &protocol.PeerReceipt{Peer: "alice", Stream: 7, Seq: 1}})
 		alice.hearsNothing()
 	})
 }

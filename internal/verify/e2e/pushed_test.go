@@ -7,6 +7,7 @@ import (
 	"github.com/gobwas/ws"
 
 	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -18,10 +19,10 @@ func TestAcceptBeforeWelcome(t *testing.T) {
 			for i := range 20 {
 				bob := invitation.User(fmt.Sprint("bob", i))
 				id := w.online(invitation.User(fmt.Sprint("alice", i)), "phone").send(bob)
-				accept := invitation.Call{Request: invitation.Accept, RequestID: 1, ID: id}
+				accept := protocol.Call{Request: protocol.Accept, RequestID: 1, ID: id}
 				var both []byte
 				for _, f := range []wire.ClientFrame{
-					loginFrame(invitation.Login{User: bob, Device: "phone"}, w.token(bob)), {Up: invitation.Up{Call: &accept}},
+					loginFrame(invitation.Login{User: bob, Device: "phone"}, w.token(bob)), {Up: protocol.Up{Call: &accept}},
 				} {
 					data, err := wire.EncodeUp(nil, codec, f)
 					w.must(err)

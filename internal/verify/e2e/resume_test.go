@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -231,7 +232,7 @@ func TestSameDeviceReplaces(t *testing.T) {
 			{ID: id, Side: invitation.Callee, Kind: invitation.WordSeen},
 		}})
 		first.ends(invitation.EndReplaced)
-		if a := second.request(invitation.Call{Request: invitation.Accept, ID: id}); a.Error != invitation.OK {
+		if a := second.request(protocol.Call{Request: protocol.Accept, ID: id}); a.Error != invitation.OK {
 			t.Errorf("the accept on the newer connection: %+v", a)
 		}
 		w.wantRemote(remoteTold(second), remoteEnd{State: invitation.RemoteAccepted})

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -80,9 +81,9 @@ func (w *securedWorld) tryLogin(user invitation.User, name invitation.Device, to
 func ringBob(alice, bob *device) invitation.ID {
 	alice.w.t.Helper()
 	id := alice.send("bob")
-	bob.notice(func(n *invitation.Notice) bool { return n.ID == id })
+	bob.notice(func(n *protocol.Notice) bool { return n.ID == id })
 	bob.seen(id)
-	alice.notice(func(n *invitation.Notice) bool { return n.Local == invitation.LocalReceivedByRemote })
+	alice.notice(func(n *protocol.Notice) bool { return n.Local == invitation.LocalReceivedByRemote })
 	return id
 }
 

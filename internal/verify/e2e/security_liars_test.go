@@ -13,6 +13,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
@@ -51,7 +52,7 @@ func (s *sharedIDs) pick(rng *rand.Rand) invitation.ID {
 	return s.all[max(0, len(s.all)-1-rng.IntN(30))]
 }
 
-func (l *liar) Receive(d invitation.Down) {
+func (l *liar) Receive(d protocol.Down) {
 	switch {
 	case d.Notice != nil:
 		l.ids.add(d.Notice.ID)
@@ -102,12 +103,12 @@ func (l *liar) lie() {
 		l.mu.Unlock()
 		l.link, _ = l.node.Dial(context.Background(), login, l)
 	case roll == 1:
-		_ = l.link.Say(invitation.Up{Logout: true})
+		_ = l.link.Say(protocol.Up{Logout: true})
 	case roll < 50:
-		_ = l.link.Say(invitation.Up{Word: l.word()})
+		_ = l.link.Say(protocol.Up{Word: l.word()})
 	default:
-		_ = l.link.Say(invitation.Up{Call: &invitation.Call{
-			Request: invitation.Request(1 + l.rng.IntN(5)), RequestID: 1 + l.rng.Uint64N(50), ID: l.ids.pick(l.rng),
+		_ = l.link.Say(protocol.Up{Call: &protocol.Call{
+			Request: protocol.Request(1 + l.rng.IntN(5)), RequestID: 1 + l.rng.Uint64N(50), ID: l.ids.pick(l.rng),
 			Key: strconv.Itoa(l.rng.IntN(200)), Callee: liarUsers[l.rng.IntN(4)], Content: "lies", Response: "lies",
 			Timers: invitation.Timers{Linger: invitation.MaxTimer, Expire: time.Second},
 		}})

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -37,8 +38,8 @@ func (r *rough) pause() time.Duration {
 func (r *rough) Dial(ctx context.Context, login invitation.Login, receiver client.Receiver) (client.Link, error) {
 	time.Sleep(r.pause())
 	l := &roughLink{
-		receiver: receiver, gone: make(chan struct{}), ups: make(chan invitation.Up, 10_000),
-		downs: make(chan invitation.Down, 10_000),
+		receiver: receiver, gone: make(chan struct{}), ups: make(chan protocol.Up, 10_000),
+		downs: make(chan protocol.Down, 10_000),
 	}
 	inner, err := r.node.Dial(ctx, login, l)
 	if err != nil {
@@ -68,20 +69,20 @@ var errCut = errors.New("cut")
 type roughLink struct {
 	receiver client.Receiver
 	inner    client.Link
-	ups      chan invitation.Up
-	downs    chan invitation.Down
+	ups      chan protocol.Up
+	downs    chan protocol.Down
 	gone     chan struct{}
 	once     sync.Once
 }
 
 // Receive implements client.Receiver, for the node.
-func (l *roughLink) Receive(d invitation.Down) { l.downs <- d }
+func (l *roughLink) Receive(d protocol.Down) { l.downs <- d }
 
 // Lost implements client.Receiver, for the node. The Ending before it has the reason.
 func (l *roughLink) Lost(error) {}
 
 // Say implements client.Link.
-func (l *roughLink) Say(up invitation.Up) error { l.ups <- up; return nil }
+func (l *roughLink) Say(up protocol.Up) error { l.ups <- up; return nil }
 
 // Request implements client.Link.
 func (l *roughLink) Request(ctx context.Context, body wire.RequestBody) (wire.ReplyBody, error) {

@@ -5,15 +5,16 @@ import (
 	"testing"
 
 	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // downQueue has the messages that a device has received.
-type downQueue chan invitation.Down
+type downQueue chan protocol.Down
 
-func (h downQueue) Receive(d invitation.Down) { h <- d }
-func (h downQueue) Lost(error)                {}
+func (h downQueue) Receive(d protocol.Down) { h <- d }
+func (h downQueue) Lost(error)              {}
 
 // TestForgedStamp: with the policy "single", a device cannot make its login win forever by sending a stamp that no node
 // has assigned.

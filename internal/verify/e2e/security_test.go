@@ -18,6 +18,7 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 
 	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/internal/wire"
@@ -71,7 +72,7 @@ func TestForgedLogins(t *testing.T) {
 // revealsNothing reports whether an answer reveals nothing about an invitation. Such an answer is an error that does
 // not name the users. If the device has reported the invitation itself, the answer may also say that no node knows the
 // invitation.
-func revealsNothing(a *invitation.Answer) bool {
+func revealsNothing(a *protocol.Answer) bool {
 	return a.Error != invitation.OK &&
 		(a.Notice == nil || a.Notice.Reason == invitation.OutcomeForgotten && a.Notice.Peer == "")
 }
@@ -85,10 +86,10 @@ func TestOthersInvitation(t *testing.T) {
 	w := secured(t, shortGrace)
 	alice, bob, eve := w.online("alice", "d"), w.online("bob", "d"), w.online("eve", "d")
 	id := ringBob(alice, bob)
-	for _, request := range []invitation.Request{
-		invitation.Cancel, invitation.Accept, invitation.Refuse, invitation.Query,
+	for _, request := range []protocol.Request{
+		protocol.Cancel, protocol.Accept, protocol.Refuse, protocol.Query,
 	} {
-		if answer := eve.request(invitation.Call{Request: request, ID: id}); !revealsNothing(answer) {
+		if answer := eve.request(protocol.Call{Request: request, ID: id}); !revealsNothing(answer) {
 			t.Errorf("%s is answered with %+v", request, answer)
 		}
 	}
@@ -101,23 +102,23 @@ func TestOthersInvitation(t *testing.T) {
 	} {
 		eve.word(word)
 	}
-	if answer := eve.request(invitation.Call{Request: invitation.Query, ID: id}); !revealsNothing(answer) {
+	if answer := eve.request(protocol.Call{Request: protocol.Query, ID: id}); !revealsNothing(answer) {
 		t.Errorf("after her words eve is answered with %+v", answer)
 	}
 	// The callee may not cancel, and the caller may not accept.
-	if answer := bob.request(invitation.Call{Request: invitation.Cancel, ID: id}); answer.Error == invitation.OK {
+	if answer := bob.request(protocol.Call{Request: protocol.Cancel, ID: id}); answer.Error == invitation.OK {
 		t.Error("the callee canceled")
 	}
-	if answer := alice.request(invitation.Call{Request: invitation.Accept, ID: id}); answer.Error == invitation.OK {
+	if answer := alice.request(protocol.Call{Request: protocol.Accept, ID: id}); answer.Error == invitation.OK {
 		t.Error("the caller accepted")
 	}
-	bob.startRequest(invitation.Call{Request: invitation.Accept, ID: id, Response: "yes"})
-	n := alice.notice(func(n *invitation.Notice) bool { return n.ID == id && n.Confirm != "" })
+	bob.startRequest(protocol.Call{Request: protocol.Accept, ID: id, Response: "yes"})
+	n := alice.notice(func(n *protocol.Notice) bool { return n.ID == id && n.Confirm != "" })
 	if n.Confirm != "d" || n.Response != "yes" {
 		t.Errorf("alice gets %+v", n)
 	}
 	alice.word(invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordConfirmed, Named: "d"})
-	bob.notice(func(n *invitation.Notice) bool { return n.Remote == invitation.RemoteAccepted })
+	bob.notice(func(n *protocol.Notice) bool { return n.Remote == invitation.RemoteAccepted })
 	w.stillWorks()
 }
 
@@ -143,14 +144,14 @@ func TestInventedResume(t *testing.T) {
 		eve := w.connect(wire.Binary)
 		eve.login(invitation.Login{User: "eve", Device: "d", Resume: true, Stamp: stamp, Words: words})
 		for _, id := range []invitation.ID{rings, invented} {
-			if answer := eve.request(invitation.Call{Request: invitation.Query, ID: id}); !revealsNothing(answer) {
+			if answer := eve.request(protocol.Call{Request: protocol.Query, ID: id}); !revealsNothing(answer) {
 				t.Errorf("stamp %d: a query of %v is answered with %+v", stamp, id, answer)
 			}
 		}
 		// A send that claims that bob's device was confirmed is a new invitation, which rings as usual.
-		answer := eve.request(invitation.Call{
-			Request: invitation.Send, Key: fmt.Sprint("claimed", stamp), Callee: "carol",
-			Resumed: &invitation.Resumed{Local: invitation.LocalReceivedByRemote, Remaining: time.Minute, Confirmed: "d"},
+		answer := eve.request(protocol.Call{
+			Request: protocol.Send, Key: fmt.Sprint("claimed", stamp), Callee: "carol",
+			Resumed: &protocol.Resumed{Local: invitation.LocalReceivedByRemote, Remaining: time.Minute, Confirmed: "d"},
 		})
 		if answer.Notice != nil && answer.Notice.Local == invitation.LocalAcceptedByRemote {
 			t.Errorf("a claimed Send is answered with %+v", answer.Notice)
@@ -158,8 +159,8 @@ func TestInventedResume(t *testing.T) {
 		eve.conn.Close()
 	}
 	// The next view that alice and bob receive is about their own call.
-	bob.startRequest(invitation.Call{Request: invitation.Refuse, ID: rings, Response: "no"})
-	n := alice.notice(func(*invitation.Notice) bool { return true })
+	bob.startRequest(protocol.Call{Request: protocol.Refuse, ID: rings, Response: "no"})
+	n := alice.notice(func(*protocol.Notice) bool { return true })
 	if n.ID != rings || n.Local != invitation.LocalRefusedByRemote || n.Response != "no" {
 		t.Errorf("alice gets %+v", n)
 	}
@@ -201,7 +202,7 @@ func TestFloods(t *testing.T) {
 		d := w.tryLogin("mallory", invitation.Device(fmt.Sprint("d", i)), w.token("mallory"))
 		f := d.next()
 		if f.Down.Welcome != nil { // it may take a moment to find out
-			d.startRequest(invitation.Call{Request: invitation.Query})
+			d.startRequest(protocol.Call{Request: protocol.Query})
 			f = d.next()
 		}
 		if f.Down.Ending != nil {

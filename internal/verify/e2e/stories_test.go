@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -210,8 +211,8 @@ func calleeLost(w *world) {
 	l := w.send(alice, "bob")
 	id := bob.rings()
 	bob.seen(id)
-	bob.request(invitation.Call{Request: invitation.Accept, ID: id})
-	bob.notice(func(n *invitation.Notice) bool { return n.Remote == invitation.RemoteAccepted })
+	bob.request(protocol.Call{Request: protocol.Accept, ID: id})
+	bob.notice(func(n *protocol.Notice) bool { return n.Remote == invitation.RemoteAccepted })
 	bob.conn.Close()
 	lost := time.Now()
 	if err := l.Cancel(w.t.Context()); !errors.Is(err, invitation.AlreadyEnd) {
@@ -352,12 +353,12 @@ func callErrorOf(err error) invitation.CallError {
 
 func invalidArgument(w *world) {
 	alice := w.online("alice", "phone")
-	for _, change := range []func(*invitation.Call){
-		func(c *invitation.Call) { c.Content = strings.Repeat("x", invitation.MaxContent+1) },
-		func(c *invitation.Call) { c.Callee = "alice" },
-		func(c *invitation.Call) { c.Timers.Expire = 11 * time.Minute },
-		func(c *invitation.Call) { c.Timers.Expire = 999 * time.Millisecond },
-		func(c *invitation.Call) { c.Key = "" },
+	for _, change := range []func(*protocol.Call){
+		func(c *protocol.Call) { c.Content = strings.Repeat("x", invitation.MaxContent+1) },
+		func(c *protocol.Call) { c.Callee = "alice" },
+		func(c *protocol.Call) { c.Timers.Expire = 11 * time.Minute },
+		func(c *protocol.Call) { c.Timers.Expire = 999 * time.Millisecond },
+		func(c *protocol.Call) { c.Key = "" },
 	} {
 		call := alice.invite("bob")
 		change(&call)
@@ -367,11 +368,11 @@ func invalidArgument(w *world) {
 	alice.send("bob")
 	id := bob.rings()
 	long := strings.Repeat("x", invitation.MaxResponse+1)
-	w.wantCall(bob.request(invitation.Call{Request: invitation.Accept, ID: id, Response: long}).Error,
+	w.wantCall(bob.request(protocol.Call{Request: protocol.Accept, ID: id, Response: long}).Error,
 		invitation.InvalidArgument)
-	w.wantCall(bob.request(invitation.Call{Request: invitation.Refuse, ID: id, Response: long}).Error,
+	w.wantCall(bob.request(protocol.Call{Request: protocol.Refuse, ID: id, Response: long}).Error,
 		invitation.InvalidArgument)
-	w.wantCall(bob.request(invitation.Call{Request: invitation.Refuse, ID: id, Response: long[1:]}).Error, invitation.OK)
+	w.wantCall(bob.request(protocol.Call{Request: protocol.Refuse, ID: id, Response: long[1:]}).Error, invitation.OK)
 }
 
 func alreadyEnd(w *world) {
@@ -380,10 +381,10 @@ func alreadyEnd(w *world) {
 	id := alice.request(first).ID
 	bob.rings()
 	bob.seen(id)
-	w.wantCall(alice.request(invitation.Call{Request: invitation.Cancel, ID: id}).Error, invitation.OK)
-	w.wantCall(alice.request(invitation.Call{Request: invitation.Cancel, ID: id}).Error, invitation.AlreadyEnd)
-	w.wantCall(bob.request(invitation.Call{Request: invitation.Accept, ID: id}).Error, invitation.AlreadyEnd)
-	w.wantCall(bob.request(invitation.Call{Request: invitation.Refuse, ID: id}).Error, invitation.AlreadyEnd)
+	w.wantCall(alice.request(protocol.Call{Request: protocol.Cancel, ID: id}).Error, invitation.OK)
+	w.wantCall(alice.request(protocol.Call{Request: protocol.Cancel, ID: id}).Error, invitation.AlreadyEnd)
+	w.wantCall(bob.request(protocol.Call{Request: protocol.Accept, ID: id}).Error, invitation.AlreadyEnd)
+	w.wantCall(bob.request(protocol.Call{Request: protocol.Refuse, ID: id}).Error, invitation.AlreadyEnd)
 	alice.word(invitation.Word{
 		ID: id, Side: invitation.Caller, Kind: invitation.WordDone, Local: invitation.LocalCanceled,
 	})
@@ -392,7 +393,7 @@ func alreadyEnd(w *world) {
 	})
 	time.Sleep(time.Minute) // both have settled; once the new node has heard everybody, only the id is kept
 	w.wantCall(alice.request(first).Error, invitation.AlreadyEnd)
-	w.wantCall(alice.request(invitation.Call{Request: invitation.Query, ID: id}).Error, invitation.AlreadyEnd)
+	w.wantCall(alice.request(protocol.Call{Request: protocol.Query, ID: id}).Error, invitation.AlreadyEnd)
 }
 
 func alreadyAccept(w *world) {
@@ -400,9 +401,9 @@ func alreadyAccept(w *world) {
 	id := alice.send("bob")
 	bob.rings()
 	bob.seen(id)
-	w.wantCall(bob.request(invitation.Call{Request: invitation.Accept, ID: id}).Error, invitation.OK)
-	w.wantCall(bob.request(invitation.Call{Request: invitation.Accept, ID: id}).Error, invitation.AlreadyAccept)
-	w.wantCall(bob.request(invitation.Call{Request: invitation.Refuse, ID: id}).Error, invitation.AlreadyAccept)
+	w.wantCall(bob.request(protocol.Call{Request: protocol.Accept, ID: id}).Error, invitation.OK)
+	w.wantCall(bob.request(protocol.Call{Request: protocol.Accept, ID: id}).Error, invitation.AlreadyAccept)
+	w.wantCall(bob.request(protocol.Call{Request: protocol.Refuse, ID: id}).Error, invitation.AlreadyAccept)
 	// It went on.
 	alice.word(invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordConfirmed, Named: "tablet"})
 	w.wantRemote(remoteTold(bob), remoteEnd{State: invitation.RemoteAccepted})
@@ -451,15 +452,15 @@ func notFound(w *world) {
 	id := alice.send("bob")
 	bob.rings()
 	unknown := invitation.NewID("alice", "phone", "never sent")
-	for _, request := range []invitation.Request{
-		invitation.Cancel, invitation.Accept, invitation.Refuse, invitation.Query,
+	for _, request := range []protocol.Request{
+		protocol.Cancel, protocol.Accept, protocol.Refuse, protocol.Query,
 	} {
-		w.wantCall(alice.request(invitation.Call{Request: request, ID: unknown}).Error, invitation.NotFound)
-		w.wantCall(eve.request(invitation.Call{Request: request, ID: id}).Error, invitation.NotFound)
+		w.wantCall(alice.request(protocol.Call{Request: request, ID: unknown}).Error, invitation.NotFound)
+		w.wantCall(eve.request(protocol.Call{Request: request, ID: id}).Error, invitation.NotFound)
 	}
 	// hers, but not to accept
-	w.wantCall(alice.request(invitation.Call{Request: invitation.Accept, ID: id}).Error, invitation.NotFound)
+	w.wantCall(alice.request(protocol.Call{Request: protocol.Accept, ID: id}).Error, invitation.NotFound)
 	// his, but not to cancel
-	w.wantCall(bob.request(invitation.Call{Request: invitation.Cancel, ID: id}).Error, invitation.NotFound)
-	w.wantCall(bob.request(invitation.Call{Request: invitation.Refuse, ID: id}).Error, invitation.OK)
+	w.wantCall(bob.request(protocol.Call{Request: protocol.Cancel, ID: id}).Error, invitation.NotFound)
+	w.wantCall(bob.request(protocol.Call{Request: protocol.Refuse, ID: id}).Error, invitation.OK)
 }

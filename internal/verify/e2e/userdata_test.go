@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -88,8 +89,8 @@ func TestUserDataEndsNoSession(t *testing.T) {
 				}
 			}
 			refused(alice, "a large message in parts", func(id uint64) {
-				call := invitation.Call{Request: invitation.Send, RequestID: id, Key: "key", Callee: "carol", Content: huge}
-				op, data := ws.OpBinary, encode(t, codec, wire.ClientFrame{Up: invitation.Up{Call: &call}})
+				call := protocol.Call{Request: protocol.Send, RequestID: id, Key: "key", Callee: "carol", Content: huge}
+				op, data := ws.OpBinary, encode(t, codec, wire.ClientFrame{Up: protocol.Up{Call: &call}})
 				if codec.Text() {
 					op = ws.OpText
 				}
@@ -100,7 +101,7 @@ func TestUserDataEndsNoSession(t *testing.T) {
 				alice.frame(ws.NewFrame(op, true, nil))
 			})
 
-			if a := bob.request(invitation.Call{Request: invitation.Refuse, ID: id, Response: "🎉"}); a.Error != invitation.OK {
+			if a := bob.request(protocol.Call{Request: protocol.Refuse, ID: id, Response: "🎉"}); a.Error != invitation.OK {
 				t.Errorf("%s: the refusal was answered with %+v", codec, a)
 			}
 			local := localTold(alice)

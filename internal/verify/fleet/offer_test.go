@@ -12,6 +12,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/core/device"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -100,13 +101,13 @@ func (o *offer) call(due time.Time) *offered {
 	c := &offered{id: invitation.NewID(u.name, offeringDevice, key), due: due, done: make(chan struct{})}
 	_, _ = c.machine.Send() // cannot fail for a new invitation
 	u.sends[u.request], u.placed[c.id] = c, c
-	u.say(invitation.Up{Call: &invitation.Call{
-		Request: invitation.Send, RequestID: u.request, Key: key, Callee: o.users[to].name, Content: "an offered call",
+	u.say(protocol.Up{Call: &protocol.Call{
+		Request: protocol.Send, RequestID: u.request, Key: key, Callee: o.users[to].name, Content: "an offered call",
 	}})
 	return c
 }
 
-func (u *subscriber) say(up invitation.Up) {
+func (u *subscriber) say(up protocol.Up) {
 	if u.link.Say(up) != nil {
 		u.o.lost.Add(1)
 	}
@@ -116,7 +117,7 @@ func (u *subscriber) say(up invitation.Up) {
 func (u *subscriber) Lost(error) { u.o.lost.Add(1) }
 
 // Receive implements client.Receiver.
-func (u *subscriber) Receive(down invitation.Down) {
+func (u *subscriber) Receive(down protocol.Down) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	switch {
@@ -129,7 +130,7 @@ func (u *subscriber) Receive(down invitation.Down) {
 	}
 }
 
-func (u *subscriber) answered(a *invitation.Answer) {
+func (u *subscriber) answered(a *protocol.Answer) {
 	if id, ok := u.accepts[a.RequestID]; ok {
 		if a.Error == invitation.Unavailable {
 			time.AfterFunc(a.RetryAfter, func() {
@@ -161,7 +162,7 @@ func (u *subscriber) answered(a *invitation.Answer) {
 }
 
 // noticed handles an update for the caller's device.
-func (u *subscriber) noticed(n *invitation.Notice) {
+func (u *subscriber) noticed(n *protocol.Notice) {
 	c := u.placed[n.ID]
 	if c == nil {
 		return
@@ -187,7 +188,7 @@ func (u *subscriber) noticed(n *invitation.Notice) {
 }
 
 // offered handles an update for the callee's device, which accepts.
-func (u *subscriber) offered(n *invitation.Notice) {
+func (u *subscriber) offered(n *protocol.Notice) {
 	r := u.rung[n.ID]
 	if r == nil {
 		r = new(device.Remote)
@@ -212,13 +213,13 @@ func (u *subscriber) offered(n *invitation.Notice) {
 }
 
 func (u *subscriber) accept(id invitation.ID, request uint64) {
-	u.say(invitation.Up{Call: &invitation.Call{Request: invitation.Accept, RequestID: request, ID: id, Response: "yes"}})
+	u.say(protocol.Up{Call: &protocol.Call{Request: protocol.Accept, RequestID: request, ID: id, Response: "yes"}})
 }
 
 func (u *subscriber) word(out *device.Output) {
 	if out.Word.Kind != invitation.NoWord {
 		word := out.Word
-		u.say(invitation.Up{Word: &word})
+		u.say(protocol.Up{Word: &word})
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -119,7 +120,7 @@ func (d *device) Dial(ctx context.Context, login invitation.Login, to client.Rec
 }
 
 // Receive implements [client.Receiver].
-func (c *connection) Receive(down invitation.Down) {
+func (c *connection) Receive(down protocol.Down) {
 	d, w := c.device, c.device.world
 	switch {
 	case down.Welcome != nil:

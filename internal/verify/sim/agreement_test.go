@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/device"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -293,7 +294,7 @@ func TestRestartAfterTheOutcomeExcusesNothing(t *testing.T) {
 	s := newPairScript(t, 1)
 	s.acceptUntilConfirmed()
 	s.alice.latency = time.Second
-	s.mutant = told(func(_ *handset, n *invitation.Notice) {
+	s.mutant = told(func(_ *handset, n *protocol.Notice) {
 		if n.Side == invitation.Caller && n.Local == invitation.LocalAcceptedByRemote {
 			n.Local, n.Code = invitation.LocalFailure, uint8(invitation.LocalExpire)
 			n.Reason = invitation.CalleeLost

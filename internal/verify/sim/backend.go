@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/device"
 	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/strength"
 	"github.com/ringfleet/ringfleet/internal/load/judge"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -29,7 +30,7 @@ type ledger struct {
 
 // ending is an event "ended".
 type ending struct {
-	invitation.View
+	protocol.View
 	node       *node
 	at         Time // when the outcome was decided
 	byHome     bool // it comes from a home of the callee
@@ -37,7 +38,7 @@ type ending struct {
 }
 
 type reported struct {
-	stage                 invitation.Stage
+	stage                 protocol.Stage
 	sent, ended, accepted bool
 	decidedAt             Time // 0: it has not ended
 }
@@ -68,10 +69,10 @@ func (b *backEnd) observe(n *node, v *home.Invitation) {
 		b.world.liar.noteSent(n, s.View.Terms)
 	}
 	l.rang = l.rang || s.Rang != 0
-	if was.decidedAt == 0 && s.View.Stage == invitation.Ended {
+	if was.decidedAt == 0 && s.View.Stage == protocol.Ended {
 		was.decidedAt, l.deciders = b.world.now, append(l.deciders, n)
 	}
-	if s.View.Stage == invitation.Ended && was.stage != invitation.Ended && !s.Guessed && n.View.StoresOutcomes {
+	if s.View.Stage == protocol.Ended && was.stage != protocol.Ended && !s.Guessed && n.View.StoresOutcomes {
 		n.store(&s.View)
 	}
 	b.reported[v] = reported{stage: s.View.Stage, sent: true, ended: s.Final, accepted: accepted, decidedAt: was.decidedAt}
@@ -89,14 +90,14 @@ func (b *backEnd) lose(n *node) {
 		return
 	}
 	for _, v := range n.Invitations {
-		if s := v.Machine.Summary(); s.View.Terms != nil && s.View.Stage == invitation.Ended && !s.Final && !s.Guessed {
+		if s := v.Machine.Summary(); s.View.Terms != nil && s.View.Stage == protocol.Ended && !s.Final && !s.Guessed {
 			b.ended(n, &s.View, b.reported[v.Machine].decidedAt)
 		}
 	}
 }
 
 // ended records an event "ended". decidedAt is 0 if it comes from a home of the callee.
-func (b *backEnd) ended(n *node, v *invitation.View, decidedAt Time) {
+func (b *backEnd) ended(n *node, v *protocol.View, decidedAt Time) {
 	if b == nil {
 		return
 	}

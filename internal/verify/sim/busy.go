@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -12,7 +13,7 @@ func (p *handset) setBusy(d time.Duration) {
 	p.world.log("%s/%s is busy for %v", p.User, p.Device, d)
 	p.busy, p.busyAt = facts.Busy{Until: p.world.now.Add(d), Response: "later"}, p.world.now
 	b := p.busyNow()
-	p.send(&invitation.Up{Busy: &b})
+	p.send(&protocol.Up{Busy: &b})
 }
 
 // busyNow returns the busy state that the phone reports.

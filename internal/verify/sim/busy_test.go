@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/device"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -131,7 +132,7 @@ func TestImportant(t *testing.T) {
 		alice, bob := w.aliceAndBob()
 		bob.setBusy(time.Hour)
 		w.run(time.Second)
-		out, _ := alice.Send(invitation.Call{Request: invitation.Send, Key: "k", Callee: "bob", Important: true})
+		out, _ := alice.Send(protocol.Call{Request: protocol.Send, Key: "k", Callee: "bob", Important: true})
 		alice.handle(out)
 		w.run(time.Second)
 		if bob.Line(invitation.NewID("alice", "a", "k"), invitation.Callee) == nil {

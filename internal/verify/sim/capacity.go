@@ -6,8 +6,8 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/home"
 	"github.com/ringfleet/ringfleet/internal/core/pace"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/internal/verify/sim/host"
-	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // This file bounds the messages that a node handles in a second, and connects such a node to package pace.
@@ -144,7 +144,7 @@ func (n *node) tickHome(h *host.Home, update func(*home.Step)) {
 	urgent := h.Machine.UrgentDeadline()
 	var peer facts.Member
 	if h.Calls != nil {
-		urgent = invitation.Earliest(urgent, h.Calls.UrgentDeadline())
+		urgent = mono.Earliest(urgent, h.Calls.UrgentDeadline())
 		peer = h.Calls.UpkeepNode(n.View)
 	}
 	if urgent != 0 && urgent <= n.Now() {

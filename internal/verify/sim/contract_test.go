@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -16,9 +17,9 @@ type scripted struct {
 	device   facts.Device
 	conn     uint64
 	requests uint64
-	welcome  *invitation.Welcome
-	answers  map[uint64]*invitation.Answer
-	notices  []*invitation.Notice
+	welcome  *protocol.Welcome
+	answers  map[uint64]*protocol.Answer
+	notices  []*protocol.Notice
 	end      invitation.End // of its connection
 }
 
@@ -27,9 +28,9 @@ func (w *World) open(n int, user invitation.User, name invitation.Device, login 
 	w.connections++
 	d := &scripted{
 		w: w, n: w.nodes[n], device: facts.Device{User: user, Name: name}, conn: w.connections,
-		answers: map[uint64]*invitation.Answer{},
+		answers: map[uint64]*protocol.Answer{},
 	}
-	w.scripted[d.conn] = func(down *invitation.Down) {
+	w.scripted[d.conn] = func(down *protocol.Down) {
 		switch {
 		case down.Welcome != nil:
 			d.welcome = down.Welcome
@@ -47,34 +48,34 @@ func (w *World) open(n int, user invitation.User, name invitation.Device, login 
 	return d
 }
 
-func (d *scripted) say(up invitation.Up) {
+func (d *scripted) say(up protocol.Up) {
 	d.n.FromDevice(d.device, d.conn, &up)
 }
 
 // request makes a request and returns how it is answered within a second.
-func (d *scripted) request(c invitation.Call) invitation.Answer {
+func (d *scripted) request(c protocol.Call) protocol.Answer {
 	if c.RequestID == 0 {
 		d.requests++
 		c.RequestID = d.requests
 	}
-	d.say(invitation.Up{Call: &c})
+	d.say(protocol.Up{Call: &c})
 	d.w.run(time.Second)
 	if a := d.answers[c.RequestID]; a != nil {
 		return *a
 	}
-	return invitation.Answer{Error: 255}
+	return protocol.Answer{Error: 255}
 }
 
-func (d *scripted) send(key string, callee invitation.User) invitation.Answer {
-	return d.request(invitation.Call{
-		Request: invitation.Send, Key: key, Callee: callee, Timers: invitation.Timers{NoResponse: invitation.MaxTimer},
+func (d *scripted) send(key string, callee invitation.User) protocol.Answer {
+	return d.request(protocol.Call{
+		Request: protocol.Send, Key: key, Callee: callee, Timers: invitation.Timers{NoResponse: invitation.MaxTimer},
 	})
 }
 
 // last returns the state that the device was shown last.
-func (d *scripted) last() invitation.Notice {
+func (d *scripted) last() protocol.Notice {
 	if len(d.notices) == 0 {
-		return invitation.Notice{}
+		return protocol.Notice{}
 	}
 	return *d.notices[len(d.notices)-1]
 }
@@ -90,43 +91,43 @@ func TestRequests(t *testing.T) {
 	w := quietWorld()
 	alice, bob := w.open(0, "alice", "a", invitation.Login{}), w.open(1, "bob", "b", invitation.Login{})
 	id := invitation.NewID("alice", "a", "k")
-	answer := func(d *scripted, r invitation.Request) func() invitation.Answer {
-		return func() invitation.Answer { return d.request(invitation.Call{Request: r, ID: id}) }
+	answer := func(d *scripted, r protocol.Request) func() protocol.Answer {
+		return func() protocol.Answer { return d.request(protocol.Call{Request: r, ID: id}) }
 	}
 	long := string(make([]byte, invitation.MaxContent+1))
 	for _, c := range []struct {
 		what string
-		do   func() invitation.Answer
+		do   func() protocol.Answer
 		want invitation.CallError
 	}{
-		{"cancel what was never sent", answer(alice, invitation.Cancel), invitation.NotFound},
-		{"query what was never sent", answer(alice, invitation.Query), invitation.NotFound},
-		{"accept what was never offered", answer(bob, invitation.Accept), invitation.NotFound},
-		{"invite oneself", func() invitation.Answer { return alice.send("k", "alice") }, invitation.InvalidArgument},
-		{"send without a key", func() invitation.Answer { return alice.send("", "bob") }, invitation.InvalidArgument},
-		{"send", func() invitation.Answer { return alice.send("k", "bob") }, invitation.OK},
-		{"send again", func() invitation.Answer { return alice.send("k", "bob") }, invitation.OK},
-		{"send another one with the same key", func() invitation.Answer {
+		{"cancel what was never sent", answer(alice, protocol.Cancel), invitation.NotFound},
+		{"query what was never sent", answer(alice, protocol.Query), invitation.NotFound},
+		{"accept what was never offered", answer(bob, protocol.Accept), invitation.NotFound},
+		{"invite oneself", func() protocol.Answer { return alice.send("k", "alice") }, invitation.InvalidArgument},
+		{"send without a key", func() protocol.Answer { return alice.send("", "bob") }, invitation.InvalidArgument},
+		{"send", func() protocol.Answer { return alice.send("k", "bob") }, invitation.OK},
+		{"send again", func() protocol.Answer { return alice.send("k", "bob") }, invitation.OK},
+		{"send another one with the same key", func() protocol.Answer {
 			return alice.send("k", "carol")
 		}, invitation.AlreadySent},
-		{"query as the caller", answer(alice, invitation.Query), invitation.OK},
-		{"query as the callee", answer(bob, invitation.Query), invitation.OK},
-		{"cancel as the callee", answer(bob, invitation.Cancel), invitation.NotFound},
-		{"accept as the caller", answer(alice, invitation.Accept), invitation.NotFound},
-		{"respond with too much", func() invitation.Answer {
-			return bob.request(invitation.Call{Request: invitation.Accept, ID: id, Response: long})
+		{"query as the caller", answer(alice, protocol.Query), invitation.OK},
+		{"query as the callee", answer(bob, protocol.Query), invitation.OK},
+		{"cancel as the callee", answer(bob, protocol.Cancel), invitation.NotFound},
+		{"accept as the caller", answer(alice, protocol.Accept), invitation.NotFound},
+		{"respond with too much", func() protocol.Answer {
+			return bob.request(protocol.Call{Request: protocol.Accept, ID: id, Response: long})
 		}, invitation.InvalidArgument},
-		{"accept", func() invitation.Answer {
-			return bob.request(invitation.Call{Request: invitation.Accept, ID: id, RequestID: 99})
+		{"accept", func() protocol.Answer {
+			return bob.request(protocol.Call{Request: protocol.Accept, ID: id, RequestID: 99})
 		}, invitation.OK},
-		{"the same accept again", func() invitation.Answer {
-			return bob.request(invitation.Call{Request: invitation.Accept, ID: id, RequestID: 99})
+		{"the same accept again", func() protocol.Answer {
+			return bob.request(protocol.Call{Request: protocol.Accept, ID: id, RequestID: 99})
 		}, invitation.OK},
-		{"accept twice", answer(bob, invitation.Accept), invitation.AlreadyAccept},
-		{"refuse after the accept", answer(bob, invitation.Refuse), invitation.AlreadyAccept},
-		{"cancel", answer(alice, invitation.Cancel), invitation.OK},
-		{"cancel twice", answer(alice, invitation.Cancel), invitation.AlreadyEnd},
-		{"accept after the end", answer(bob, invitation.Accept), invitation.AlreadyEnd},
+		{"accept twice", answer(bob, protocol.Accept), invitation.AlreadyAccept},
+		{"refuse after the accept", answer(bob, protocol.Refuse), invitation.AlreadyAccept},
+		{"cancel", answer(alice, protocol.Cancel), invitation.OK},
+		{"cancel twice", answer(alice, protocol.Cancel), invitation.AlreadyEnd},
+		{"accept after the end", answer(bob, protocol.Accept), invitation.AlreadyEnd},
 	} {
 		if got := c.do().Error; got != c.want {
 			t.Errorf("%s: %v, want %v", c.what, got, c.want)
@@ -137,7 +138,7 @@ func TestRequests(t *testing.T) {
 		if d == alice {
 			side = invitation.Caller
 		}
-		d.say(invitation.Up{Word: &invitation.Word{
+		d.say(protocol.Up{Word: &invitation.Word{
 			ID: id, Side: side, Kind: invitation.WordDone, Local: invitation.LocalCanceled, Remote: invitation.RemoteCanceled,
 		}})
 	}
@@ -145,7 +146,7 @@ func TestRequests(t *testing.T) {
 	if !alice.last().Settled || !bob.last().Settled {
 		t.Errorf("both sides have reported their end, and are not told so: %+v, %+v", alice.last(), bob.last())
 	}
-	for _, r := range []invitation.Request{invitation.Query, invitation.Cancel} {
+	for _, r := range []protocol.Request{protocol.Query, protocol.Cancel} {
 		if got := answer(alice, r)().Error; got != invitation.AlreadyEnd {
 			t.Errorf("%v after all is over: %v", r, got)
 		}
@@ -171,12 +172,12 @@ func TestQueryAfterLoss(t *testing.T) {
 		Resume: true, Stamp: alice.welcome.Stamp, Words: []invitation.Word{word},
 	})
 	for _, d := range []*scripted{alice, bob} {
-		d.say(invitation.Up{Call: &invitation.Call{Request: invitation.Query, RequestID: 7, ID: word.ID}})
+		d.say(protocol.Up{Call: &protocol.Call{Request: protocol.Query, RequestID: 7, ID: word.ID}})
 	}
 	w.run(10 * time.Millisecond)
-	alice.say(invitation.Up{Call: &invitation.Call{
-		Request: invitation.Send, RequestID: 8, Key: "k", Callee: "bob",
-		Resumed: &invitation.Resumed{Local: invitation.LocalReceivedByRemote, Remaining: invitation.MaxTimer},
+	alice.say(protocol.Up{Call: &protocol.Call{
+		Request: protocol.Send, RequestID: 8, Key: "k", Callee: "bob",
+		Resumed: &protocol.Resumed{Local: invitation.LocalReceivedByRemote, Remaining: invitation.MaxTimer},
 	}})
 	w.run(200 * time.Millisecond)
 	for _, d := range []*scripted{alice, bob} {
@@ -204,10 +205,10 @@ func TestRequestAfterForgottenEnd(t *testing.T) {
 			invitation.DefaultTimers.Grace,
 		},
 	} {
-		for _, r := range []invitation.Request{invitation.Cancel, invitation.Query} {
+		for _, r := range []protocol.Request{protocol.Cancel, protocol.Query} {
 			w := quietWorld()
 			alice := w.open(0, "alice", "a", invitation.Login{Resume: true, Words: []invitation.Word{c.word}})
-			alice.say(invitation.Up{Call: &invitation.Call{Request: r, RequestID: 7, ID: id}})
+			alice.say(protocol.Up{Call: &protocol.Call{Request: r, RequestID: 7, ID: id}})
 			w.run(c.after + 10*time.Millisecond)
 			if a := alice.answers[7]; a == nil || a.Error != invitation.AlreadyEnd || a.Notice == nil ||
 				a.Notice.Reason != invitation.OutcomeForgotten {
@@ -232,16 +233,16 @@ func TestKeyIsUsedAgain(t *testing.T) {
 			Remote: invitation.RemoteCanceled,
 		}
 		if refused {
-			bob.request(invitation.Call{Request: invitation.Refuse, ID: id})
+			bob.request(protocol.Call{Request: protocol.Refuse, ID: id})
 			end.Local, end.Remote = invitation.LocalRefusedByRemote, invitation.RemoteRefused
 		} else {
-			bob.say(invitation.Up{Word: &invitation.Word{ID: id, Side: invitation.Callee, Kind: invitation.WordSeen}})
-			alice.request(invitation.Call{Request: invitation.Cancel, ID: id})
+			bob.say(protocol.Up{Word: &invitation.Word{ID: id, Side: invitation.Callee, Kind: invitation.WordSeen}})
+			alice.request(protocol.Call{Request: protocol.Cancel, ID: id})
 		}
 		for side, d := range map[invitation.Side]*scripted{invitation.Caller: alice, invitation.Callee: bob} {
 			word := end
 			word.Side = side
-			d.say(invitation.Up{Word: &word})
+			d.say(protocol.Up{Word: &word})
 		}
 		w.run(time.Second)
 		if !alice.last().Settled || !bob.last().Settled {
@@ -263,7 +264,7 @@ func TestKeyIsUsedAgain(t *testing.T) {
 func TestBounds(t *testing.T) {
 	w := quietWorld()
 	alice, busy := w.open(0, "alice", "a", invitation.Login{}), w.open(1, "busy", "b", invitation.Login{})
-	want := func(what string, a invitation.Answer, cause invitation.Cause) {
+	want := func(what string, a protocol.Answer, cause invitation.Cause) {
 		t.Helper()
 		if got := a.Refusal; cause == "" && a.Error != invitation.OK ||
 			cause != "" && (a.Error != invitation.LimitExceeded || got == nil || got.Cause != cause) {
@@ -290,8 +291,8 @@ func TestBounds(t *testing.T) {
 
 	erin := w.open(2, "erin", "e", invitation.Login{})
 	for i := range config.SendBurst + 1 {
-		erin.say(invitation.Up{Call: &invitation.Call{
-			Request: invitation.Send, RequestID: uint64(i + 1), Key: fmt.Sprint("k", i),
+		erin.say(protocol.Up{Call: &protocol.Call{
+			Request: protocol.Send, RequestID: uint64(i + 1), Key: fmt.Sprint("k", i),
 			Callee: invitation.User(fmt.Sprint("u", i)),
 		}})
 	}
@@ -308,13 +309,13 @@ func TestBounds(t *testing.T) {
 func TestBoundsOfDevices(t *testing.T) {
 	w := quietWorld()
 	phone, tablet := w.open(0, "alice", "phone", invitation.Login{}), w.open(0, "alice", "tablet", invitation.Login{})
-	limited := func(what string, a invitation.Answer, cause invitation.Cause) {
+	limited := func(what string, a protocol.Answer, cause invitation.Cause) {
 		t.Helper()
 		if a.Error != invitation.LimitExceeded || a.Refusal == nil || a.Refusal.Cause != cause {
 			t.Errorf("%s: %v %v, want %v", what, a.Error, a.Refusal, cause)
 		}
 	}
-	accepted := func(what string, a invitation.Answer) {
+	accepted := func(what string, a protocol.Answer) {
 		t.Helper()
 		if a.Error != invitation.OK {
 			t.Errorf("%s: %v %v", what, a.Error, a.Refusal)
@@ -328,8 +329,8 @@ func TestBoundsOfDevices(t *testing.T) {
 	limited("one more of the tablet", tablet.send("more", "bob"), invitation.OutgoingLimit)
 	limited("one of a new device", w.open(0, "alice", "watch", invitation.Login{}).send("more", "bob"),
 		invitation.OutgoingLimit)
-	accepted("cancel", phone.request(invitation.Call{
-		Request: invitation.Cancel, ID: invitation.NewID("alice", "phone", "k0"),
+	accepted("cancel", phone.request(protocol.Call{
+		Request: protocol.Cancel, ID: invitation.NewID("alice", "phone", "k0"),
 	}))
 	accepted("one more after the cancel", tablet.send("more", "bob"))
 
@@ -340,10 +341,10 @@ func TestBoundsOfDevices(t *testing.T) {
 	for i, lost := range []*scripted{phone, tablet} {
 		d := w.open(1, "alice", lost.device.Name, invitation.Login{Resume: true, Stamp: lost.welcome.Stamp})
 		for i := 2 + i; i < config.MaxOutgoing; i += 2 {
-			accepted("a call from the lost node", d.request(invitation.Call{
-				Request: invitation.Send, Key: fmt.Sprint("k", i), Callee: callee(i),
+			accepted("a call from the lost node", d.request(protocol.Call{
+				Request: protocol.Send, Key: fmt.Sprint("k", i), Callee: callee(i),
 				Timers:  invitation.Timers{NoResponse: invitation.MaxTimer},
-				Resumed: &invitation.Resumed{Local: invitation.LocalSentToRemote, Remaining: invitation.MaxTimer},
+				Resumed: &protocol.Resumed{Local: invitation.LocalSentToRemote, Remaining: invitation.MaxTimer},
 			}))
 		}
 	}
@@ -352,9 +353,9 @@ func TestBoundsOfDevices(t *testing.T) {
 
 	two := []*scripted{w.open(2, "bob", "phone", invitation.Login{}), w.open(2, "bob", "tablet", invitation.Login{})}
 	for i := range config.SendBurst + 1 {
-		two[i%2].say(invitation.Up{
-			Call: &invitation.Call{
-				Request: invitation.Send, RequestID: uint64(i + 1), Key: fmt.Sprint("k", i), Callee: callee(i),
+		two[i%2].say(protocol.Up{
+			Call: &protocol.Call{
+				Request: protocol.Send, RequestID: uint64(i + 1), Key: fmt.Sprint("k", i), Callee: callee(i),
 			},
 		})
 	}
@@ -367,7 +368,7 @@ func TestBoundsOfDevices(t *testing.T) {
 // while the directory does not know yet whether the callee is offline.
 func TestRepeatedSendEndsInTime(t *testing.T) {
 	const noResponse = 2 * time.Second
-	for name, resumed := range map[string]invitation.Resumed{
+	for name, resumed := range map[string]protocol.Resumed{
 		"not answered":          {},
 		"without the time left": {Local: invitation.LocalSentToRemote},
 		"with the time left":    {Local: invitation.LocalSentToRemote, Remaining: noResponse},
@@ -378,8 +379,8 @@ func TestRepeatedSendEndsInTime(t *testing.T) {
 			for _, n := range w.nodes {
 				n.Directory.MembersChanged(n.Now())
 			}
-			d.say(invitation.Up{Call: &invitation.Call{
-				Request: invitation.Send, RequestID: 1, Key: "k", Callee: "bob", Timers: invitation.Timers{NoResponse: noResponse},
+			d.say(protocol.Up{Call: &protocol.Call{
+				Request: protocol.Send, RequestID: 1, Key: "k", Callee: "bob", Timers: invitation.Timers{NoResponse: noResponse},
 				Resumed: &resumed,
 			}})
 			w.run(noResponse - time.Millisecond)
@@ -400,19 +401,19 @@ func TestSearchForCallerEndsInTime(t *testing.T) {
 	const remaining, margin = 8 * time.Second, 5 * time.Second
 	for name, tt := range map[string]struct {
 		word    invitation.WordKind
-		request invitation.Request
+		request protocol.Request
 		want    invitation.Reason
 	}{
-		"it rings":        {invitation.WordSeen, invitation.Query, invitation.Expired},
-		"it has refused":  {invitation.WordSeen, invitation.Refuse, invitation.Expired},
-		"it accepts now":  {invitation.WordSeen, invitation.Accept, invitation.CallerOffline},
-		"it has accepted": {invitation.WordAccepting, invitation.Accept, invitation.CallerOffline},
+		"it rings":        {invitation.WordSeen, protocol.Query, invitation.Expired},
+		"it has refused":  {invitation.WordSeen, protocol.Refuse, invitation.Expired},
+		"it accepts now":  {invitation.WordSeen, protocol.Accept, invitation.CallerOffline},
+		"it has accepted": {invitation.WordAccepting, protocol.Accept, invitation.CallerOffline},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w, id := quietWorld(), invitation.NewID("alice", "phone", "k")
 			d := w.open(0, "bob", "phone", invitation.Login{})
-			d.say(invitation.Up{Word: &invitation.Word{ID: id, Side: invitation.Callee, Kind: tt.word, Remaining: remaining}})
-			d.say(invitation.Up{Call: &invitation.Call{Request: tt.request, RequestID: 1, ID: id}})
+			d.say(protocol.Up{Word: &invitation.Word{ID: id, Side: invitation.Callee, Kind: tt.word, Remaining: remaining}})
+			d.say(protocol.Up{Call: &protocol.Call{Request: tt.request, RequestID: 1, ID: id}})
 			w.run(remaining + margin - time.Millisecond)
 			if got := d.last().Remote; got.Terminal() {
 				t.Errorf("too early: %v", got)
@@ -456,10 +457,10 @@ func TestStranger(t *testing.T) {
 	bob := w.open(0, "bob", "b", invitation.Login{})
 	id := invitation.NewID("alice", "a", "k")
 	meddle := func() {
-		eve.say(invitation.Up{
+		eve.say(protocol.Up{
 			Word: &invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordDone, Local: invitation.LocalCanceled},
 		})
-		eve.say(invitation.Up{Call: &invitation.Call{Request: invitation.Cancel, RequestID: 9, ID: id}})
+		eve.say(protocol.Up{Call: &protocol.Call{Request: protocol.Cancel, RequestID: 9, ID: id}})
 		w.run(time.Second)
 	}
 	meddle()
@@ -467,7 +468,7 @@ func TestStranger(t *testing.T) {
 		t.Errorf("the send was answered with %v, and the callee shown %v", a.Error, bob.notices)
 	}
 	meddle()
-	if a := alice.request(invitation.Call{Request: invitation.Query, ID: id}); a.Notice == nil ||
+	if a := alice.request(protocol.Call{Request: protocol.Query, ID: id}); a.Notice == nil ||
 		a.Notice.Local != invitation.LocalSentToRemote {
 		t.Errorf("after a stranger's words the invitation is at %+v", a.Notice)
 	}
@@ -486,14 +487,14 @@ func TestAgent(t *testing.T) {
 	}
 	id := invitation.NewID("alice", "a", "k")
 	if a := agent.request(
-		invitation.Call{Request: invitation.Accept, ID: id, Response: "by phone"},
+		protocol.Call{Request: protocol.Accept, ID: id, Response: "by phone"},
 	); a.Error != invitation.OK {
 		t.Fatalf("the agent's accept was answered with %v", a.Error)
 	}
 	if n := alice.last(); n.Confirm != invitation.Agent || n.Response != "by phone" {
 		t.Fatalf("the caller was shown %+v", n)
 	}
-	alice.say(invitation.Up{
+	alice.say(protocol.Up{
 		Word: &invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordConfirmed, Named: invitation.Agent},
 	})
 	w.run(time.Second)
@@ -559,7 +560,7 @@ func TestInventedReports(t *testing.T) {
 			kind := map[invitation.Side]invitation.WordKind{
 				invitation.Caller: invitation.WordSent, invitation.Callee: invitation.WordSeen,
 			}[side]
-			liar.say(invitation.Up{
+			liar.say(protocol.Up{
 				Word: &invitation.Word{ID: invitation.NewID("somebody", "d", fmt.Sprint(i, side)), Side: side, Kind: kind},
 			})
 		}
@@ -584,14 +585,14 @@ func TestNonsense(t *testing.T) {
 	alice.send("k", "bob")
 	id := invitation.NewID("alice", "a", "k")
 	for _, d := range []*scripted{alice, bob} {
-		for _, r := range []invitation.Request{invitation.NoRequest, invitation.Requests, 255} {
-			if a := d.request(invitation.Call{Request: r, ID: id}); a.Error == invitation.OK || a.Error == 255 {
+		for _, r := range []protocol.Request{protocol.NoRequest, protocol.Requests, 255} {
+			if a := d.request(protocol.Call{Request: r, ID: id}); a.Error == invitation.OK || a.Error == 255 {
 				t.Errorf("%s's request %d was answered with %v", d.device.User, r, a.Error)
 			}
 		}
 		side := map[*scripted]invitation.Side{alice: invitation.Caller, bob: invitation.Callee}[d]
 		for _, kind := range []invitation.WordKind{invitation.NoWord, 6, 255} {
-			d.say(invitation.Up{
+			d.say(protocol.Up{
 				Word: &invitation.Word{
 					ID: id, Side: side, Kind: kind, Local: invitation.LocalCanceled, Remote: invitation.RemoteCanceled,
 				},
@@ -599,14 +600,14 @@ func TestNonsense(t *testing.T) {
 		}
 		again := *d
 		again.conn += 1000
-		again.say(invitation.Up{Word: &invitation.Word{
+		again.say(protocol.Up{Word: &invitation.Word{
 			ID: id, Side: side, Kind: invitation.WordDone, Local: invitation.LocalCanceled, Remote: invitation.RemoteCanceled,
 		}})
-		again.say(invitation.Up{Call: &invitation.Call{Request: invitation.Cancel, RequestID: 77, ID: id}})
-		again.say(invitation.Up{Call: &invitation.Call{Request: invitation.Refuse, RequestID: 78, ID: id}})
-		again.say(invitation.Up{Logout: true})
+		again.say(protocol.Up{Call: &protocol.Call{Request: protocol.Cancel, RequestID: 77, ID: id}})
+		again.say(protocol.Up{Call: &protocol.Call{Request: protocol.Refuse, RequestID: 78, ID: id}})
+		again.say(protocol.Up{Logout: true})
 		w.run(time.Second)
-		if a := d.request(invitation.Call{Request: invitation.Query, ID: id}); a.Notice == nil || a.Notice.Local.Terminal() ||
+		if a := d.request(protocol.Call{Request: protocol.Query, ID: id}); a.Notice == nil || a.Notice.Local.Terminal() ||
 			a.Notice.Remote.Terminal() {
 			t.Errorf("after %s's nonsense the invitation stands as %+v", d.device.User, a.Notice)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/internal/verify/sim/host"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -39,8 +40,8 @@ var (
 	// immutable types have values that never change once something refers to them.
 	immutable = []reflect.Type{
 		reflect.TypeFor[facts.Facts](), reflect.TypeFor[*facts.Message](), reflect.TypeFor[*home.View](),
-		reflect.TypeFor[*invitation.Terms](),
-		reflect.TypeFor[*invitation.Notice](), reflect.TypeFor[*invitation.Resumed](), reflect.TypeFor[facts.Member](),
+		reflect.TypeFor[*protocol.Terms](),
+		reflect.TypeFor[*protocol.Notice](), reflect.TypeFor[*protocol.Resumed](), reflect.TypeFor[facts.Member](),
 	}
 	// constant types have one value per world, or a value that means nothing between two steps.
 	constant = []reflect.Type{

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/device"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/verify/sim/phone"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -34,7 +35,7 @@ func (l *liar) calledBy(p *handset) {
 	l.dealings[id] = &dealing{caller: p, sentAt: w.now}
 	w.log("%s/%s calls the liar: %s", p.User, p.Device, shortID(id))
 	p.Now = p.clock()
-	out, _ := p.Send(invitation.Call{Request: invitation.Send, Key: key, Callee: liarUser})
+	out, _ := p.Send(protocol.Call{Request: protocol.Send, Key: key, Callee: liarUser})
 	p.handle(out)
 }
 
@@ -122,7 +123,7 @@ func (w *World) everSetBusy(u invitation.User) bool {
 }
 
 // noteSent checks the send rate when a node reports a call to the back end, which may then wake the callee's phones.
-func (l *liar) noteSent(n *node, t *invitation.Terms) {
+func (l *liar) noteSent(n *node, t *protocol.Terms) {
 	if l == nil || t.Caller != liarUser || l.dealings[t.ID] != nil {
 		return
 	}
@@ -172,7 +173,7 @@ func (d *dealing) steadyCallee(w *World) bool {
 }
 
 // supports reports whether the honest side really did what an outcome claims.
-func (d *dealing) supports(w *World, v *invitation.View) bool {
+func (d *dealing) supports(w *World, v *protocol.View) bool {
 	if d.caller != nil {
 		return v.Outcome != invitation.Canceled || !d.undisturbed(w)
 	}

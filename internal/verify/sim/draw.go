@@ -8,17 +8,18 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/verify/sim/phone"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // Mutant breaks a rule of the machines or phones, to show that the simulator detects it. The zero value breaks nothing.
 type Mutant struct {
-	Message      func(*node, *facts.Message) bool              // called before each message is sent; false drops it
-	ToInvitation func(*node, *home.ToInvitation)               // called for each message from a home to an invitation
-	View         func(*home.View)                              // called for each new view
-	Phone        func(*handset, *invitation.Down) phone.Output // replaces how a phone handles a message
-	Login        func(*invitation.Login)                       // called for each login of a phone
+	Message      func(*node, *facts.Message) bool            // called before each message is sent; false drops it
+	ToInvitation func(*node, *home.ToInvitation)             // called for each message from a home to an invitation
+	View         func(*home.View)                            // called for each new view
+	Phone        func(*handset, *protocol.Down) phone.Output // replaces how a phone handles a message
+	Login        func(*invitation.Login)                     // called for each login of a phone
 	// after a pause, a node still processes the logins that waited during the pause
 	KeepWaiting bool
 	HangUp      bool // a node closes the connection of a device that logs out

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/device"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/strength"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -153,7 +154,7 @@ func (h *history) twoDecisions(c *call, _ *handset) bool {
 // after the call ended.
 func (h *history) outcomeLost(c *call, p *handset) bool {
 	return c.overAt != 0 && slices.ContainsFunc(h.received, func(r record) bool {
-		if !r.about(c) || !r.reaches(p) || !r.Sync.Settled || r.Sync.Facts.State().Stage == invitation.Ended {
+		if !r.about(c) || !r.reaches(p) || !r.Sync.Settled || r.Sync.Facts.State().Stage == protocol.Ended {
 			return false
 		}
 		conn := h.connectionAt(c.from.device(), r.sentAt)

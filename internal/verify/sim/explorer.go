@@ -6,6 +6,8 @@ import (
 	"time"
 	"unsafe"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -421,7 +423,7 @@ func (x *explorer) due(s *state) (at Time) {
 	for _, number := range s.nodes {
 		if number != 0 {
 			for _, d := range x.deadlines(number) {
-				at = invitation.Earliest(at, d)
+				at = mono.Earliest(at, d)
 			}
 		}
 	}
@@ -465,8 +467,8 @@ func (x *explorer) userMoves(s *state) (all []move) {
 		for j := range now.phones {
 			p := &now.phones[j]
 			l := p.Line(id, invitation.Callee)
-			if l == nil || l.Remote.State() != invitation.RemoteInvitationReceived || p.Awaits(invitation.Accept, id) ||
-				p.Awaits(invitation.Refuse, id) {
+			if l == nil || l.Remote.State() != invitation.RemoteInvitationReceived || p.Awaits(protocol.Accept, id) ||
+				p.Awaits(protocol.Refuse, id) {
 				continue
 			}
 			if c.Accept {
@@ -508,7 +510,7 @@ func (x *explorer) judgeTime(s *state) Failure {
 			if part := c.parts[p]; part != nil && part.Open() && w.now > w.latest(c, part) {
 				w.fail(Late, "%s/%s was not told how %v ended", p.User, p.Device, c.id)
 			}
-			if x.Faults == 0 && (p.Awaits(invitation.Accept, c.id) || p.Awaits(invitation.Refuse, c.id)) {
+			if x.Faults == 0 && (p.Awaits(protocol.Accept, c.id) || p.Awaits(protocol.Refuse, c.id)) {
 				w.fail(Late, "%s/%s has no answer", p.User, p.Device)
 			}
 		}

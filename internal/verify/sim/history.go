@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 )
 
 // history records the messages and connections of a world, so that the causes of its failures can be checked. All its
@@ -42,7 +42,7 @@ func (r *record) reaches(p *handset) bool {
 
 // hasEnd reports whether the message carries the outcome of its call.
 func (r *record) hasEnd() bool {
-	return r.Sync.Settled || r.Sync.Facts.State().Stage == invitation.Ended
+	return r.Sync.Settled || r.Sync.Facts.State().Stage == protocol.Ended
 }
 
 // connection is the start of a phone's connection.

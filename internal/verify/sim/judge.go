@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/device"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/load/judge"
 	"github.com/ringfleet/ringfleet/internal/verify/sim/phone"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -111,7 +112,7 @@ func (w *World) sendIn(group string, p *handset, to invitation.User, timers invi
 	if w.mutant.OneByOne {
 		group = ""
 	}
-	out, _ := p.Send(invitation.Call{Request: invitation.Send, Key: key, Group: group, Callee: to, Timers: timers})
+	out, _ := p.Send(protocol.Call{Request: protocol.Send, Key: key, Group: group, Callee: to, Timers: timers})
 	p.handle(out)
 	return c
 }
@@ -131,7 +132,7 @@ func (c *call) forget(p *handset) {
 // known reports whether any phone knows that the call has ended, or has asked to refuse or cancel it.
 func (c *call) known() bool {
 	for p, part := range c.parts {
-		if part.Ended() || p.Awaits(invitation.Refuse, c.id) || p.Awaits(invitation.Cancel, c.id) {
+		if part.Ended() || p.Awaits(protocol.Refuse, c.id) || p.Awaits(protocol.Cancel, c.id) {
 			return true
 		}
 	}
@@ -189,11 +190,11 @@ func (w *World) judgeWon(p *handset, r phone.Result) {
 	}
 	c := w.calls[i]
 	part := c.parts[p]
-	if r.Request == invitation.Accept {
+	if r.Request == protocol.Accept {
 		c.won[p] = true
 	}
-	if r.Request == invitation.Cancel && part.End != device.Canceled ||
-		r.Request == invitation.Refuse && part.End != device.Refused {
+	if r.Request == protocol.Cancel && part.End != device.Canceled ||
+		r.Request == protocol.Refuse && part.End != device.Refused {
 		w.failFor(c, p, Unfair, "%s/%s: %v, but it has ended as %v %v", p.User, p.Device, r.Request, part.End, part.Reason)
 	}
 }
@@ -281,7 +282,7 @@ func (w *World) judgeReason(c *call, p *handset, why invitation.Reason) {
 }
 
 // judgeNotice finds invitations that are sent to a phone again after their end. The notice may be nil.
-func (w *World) judgeNotice(p *handset, n *invitation.Notice) {
+func (w *World) judgeNotice(p *handset, n *protocol.Notice) {
 	if n != nil && n.Side == invitation.Callee && n.Reason == invitation.CalleeBusy {
 		p.missed = append(p.missed, n.ID)
 	}
@@ -300,7 +301,7 @@ func (w *World) judgeNotice(p *handset, n *invitation.Notice) {
 }
 
 // judgeCalleeEnding finds an outcome that contradicts the callee's on the same connection. The notice may be nil.
-func (w *World) judgeCalleeEnding(p *handset, n *invitation.Notice) {
+func (w *World) judgeCalleeEnding(p *handset, n *protocol.Notice) {
 	if n == nil || !n.Remote.Terminal() || n.Reason == invitation.OutcomeForgotten {
 		return
 	}
@@ -320,7 +321,7 @@ func (w *World) judgeCalleeEnding(p *handset, n *invitation.Notice) {
 }
 
 // judgeCallerEnding finds a state that contradicts the caller's outcome on the same connection. The notice may be nil.
-func (w *World) judgeCallerEnding(p *handset, n *invitation.Notice) {
+func (w *World) judgeCallerEnding(p *handset, n *protocol.Notice) {
 	if n == nil || n.Side != invitation.Caller || n.Reason == invitation.OutcomeForgotten {
 		return
 	}

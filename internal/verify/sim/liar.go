@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -19,7 +20,7 @@ type liar struct {
 	conn     uint64
 	stamp    uint64
 	requests uint64
-	sends    []invitation.Call // the invitations that it sends; each key has one callee
+	sends    []protocol.Call // the invitations that it sends; each key has one callee
 	dealings map[invitation.ID]*dealing
 	floodAt  Time          // when it made more calls than the send rate allows
 	begun    map[*node]int // how many of these calls each node has reported to the back end
@@ -32,7 +33,7 @@ func (w *World) drawLiar(users []invitation.User) {
 	l := &liar{world: w, dealings: map[invitation.ID]*dealing{}, begun: map[*node]int{}}
 	w.liar = l
 	for i := range 1 + w.IntN(3) {
-		send := invitation.Call{Request: invitation.Send, Key: fmt.Sprint("e", i), Callee: users[w.IntN(len(users))]}
+		send := protocol.Call{Request: protocol.Send, Key: fmt.Sprint("e", i), Callee: users[w.IntN(len(users))]}
 		l.sends = append(l.sends, send)
 		l.dealings[l.id(&send)] = &dealing{callee: send.Callee}
 	}
@@ -50,7 +51,7 @@ func (w *World) drawLiar(users []invitation.User) {
 	}
 }
 
-func (l *liar) id(send *invitation.Call) invitation.ID {
+func (l *liar) id(send *protocol.Call) invitation.ID {
 	return invitation.NewID(liarDevice.User, liarDevice.Name, send.Key)
 }
 
@@ -63,11 +64,11 @@ func (l *liar) act() {
 	case kind < 6:
 		l.request(l.anySend(l.sends[w.IntN(len(l.sends))]))
 	case kind < 9:
-		l.request(invitation.Call{
-			Request: invitation.Cancel + invitation.Request(w.IntN(4)), ID: l.anyID(), Response: "lie",
+		l.request(protocol.Call{
+			Request: protocol.Cancel + protocol.Request(w.IntN(4)), ID: l.anyID(), Response: "lie",
 		})
 	default:
-		l.say(&invitation.Up{Word: new(l.anyWord())})
+		l.say(&protocol.Up{Word: new(l.anyWord())})
 	}
 }
 
@@ -93,7 +94,7 @@ func (l *liar) connect() {
 	for range w.IntN(4) {
 		login.Words = append(login.Words, l.anyWord())
 	}
-	w.scripted[conn] = func(d *invitation.Down) {
+	w.scripted[conn] = func(d *protocol.Down) {
 		if d.Welcome != nil {
 			l.stamp = d.Welcome.Stamp
 		}
@@ -106,28 +107,28 @@ func (l *liar) connect() {
 func (l *liar) flood() {
 	l.floodAt = l.world.now
 	for i := range 3 * config.SendBurst {
-		send := invitation.Call{
-			Request: invitation.Send, Key: fmt.Sprint("flood", i), Callee: invitation.User(fmt.Sprint("u", i)),
+		send := protocol.Call{
+			Request: protocol.Send, Key: fmt.Sprint("flood", i), Callee: invitation.User(fmt.Sprint("u", i)),
 		}
 		send.Timers = invitation.Timers{
 			NoResponse: time.Second, Expire: time.Second, Grace: time.Second, Linger: 10 * time.Second,
 		}
 		if i%2 == 0 {
-			l.say(&invitation.Up{Word: &invitation.Word{ID: l.id(&send), Side: invitation.Caller, Kind: invitation.WordSent}})
+			l.say(&protocol.Up{Word: &invitation.Word{ID: l.id(&send), Side: invitation.Caller, Kind: invitation.WordSent}})
 		}
 		l.request(l.anySend(send))
 	}
 }
 
-func (l *liar) request(call invitation.Call) {
+func (l *liar) request(call protocol.Call) {
 	l.requests++
 	call.RequestID = l.requests
 	l.world.log("the liar requests %v of %s %s %+v", call.Request, shortID(call.About(liarDevice.User, liarDevice.Name)),
 		call.Callee, call.Resumed)
-	l.say(&invitation.Up{Call: &call})
+	l.say(&protocol.Up{Call: &call})
 }
 
-func (l *liar) say(up *invitation.Up) {
+func (l *liar) say(up *protocol.Up) {
 	w, n, conn := l.world, l.node, l.conn
 	if n == nil {
 		return
@@ -139,10 +140,10 @@ func (l *liar) say(up *invitation.Up) {
 }
 
 // anySend returns a send that may claim to be resumed in any state.
-func (l *liar) anySend(send invitation.Call) invitation.Call {
+func (l *liar) anySend(send protocol.Call) protocol.Call {
 	w := l.world
 	if w.IntN(3) > 0 {
-		send.Resumed = &invitation.Resumed{Local: invitation.LocalState(w.IntN(3)), Remaining: l.anyTime()}
+		send.Resumed = &protocol.Resumed{Local: invitation.LocalState(w.IntN(3)), Remaining: l.anyTime()}
 		if w.IntN(3) == 0 {
 			send.Resumed.Confirmed = l.anyDevice()
 		}

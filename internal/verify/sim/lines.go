@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -18,7 +19,7 @@ func (w *World) drawBadLine() {
 }
 
 // missesWelcome reports whether the connection breaks before this message arrives.
-func (p *handset) missesWelcome(d *invitation.Down) bool {
+func (p *handset) missesWelcome(d *protocol.Down) bool {
 	w := p.world
 	if d.Welcome == nil || p.welcomesToMiss == 0 || w.IntN(2) == 0 {
 		return false

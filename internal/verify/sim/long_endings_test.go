@@ -6,6 +6,7 @@ import (
 	"time"
 
 	legs "github.com/ringfleet/ringfleet/internal/core/call"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -174,7 +175,7 @@ func (w *longCall) judgeRecord(reason invitation.CallEndReason, talk, bound time
 		bound = exact
 	}
 	w.require(e.End.Reason == reason && (e.End.Talk-talk).Abs() <= bound, "want %v after %v, got %+v", reason, talk, e)
-	w.require(e.Media == invitation.MediaResultConnected || w.leastKind() < modernApp, "the media is %v", e.Media)
+	w.require(e.Media == protocol.MediaResultConnected || w.leastKind() < modernApp, "the media is %v", e.Media)
 	return e
 }
 

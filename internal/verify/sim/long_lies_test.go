@@ -5,15 +5,16 @@ import (
 
 	legs "github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // distort changes the reports of a lying alice, who earns money by the minute.
-func (w *longCall) distort(a *talker, r *invitation.Leg) {
+func (w *longCall) distort(a *talker, r *protocol.Leg) {
 	if a.phone.User != "alice" || !w.aliceLies {
 		return
 	}
-	r.Media = invitation.MediaConnected
+	r.Media = protocol.MediaConnected
 	// A leg that has joined already has the lie of the earlier leg in its time. Alice does not tell the large lie twice,
 	// because a new home cuts a claim to 24 hours. That would set her clock back, like a claim of less time.
 	const large = 20 * time.Hour
@@ -25,19 +26,19 @@ func (w *longCall) distort(a *talker, r *invitation.Leg) {
 // forgeTexts sends the first texts of a stream to a leg. The argument `peer` is empty in a call of two.
 func (a *talker) forgeTexts(id invitation.ID, peer invitation.User, to uint32) {
 	for seq := range uint32(10) {
-		text := &invitation.CallMessage{ID: id, Peer: peer, PeerLegID: to, Seq: seq + 1, Text: lie}
-		a.say(&invitation.Talk{Message: text})
+		text := &protocol.CallMessage{ID: id, Peer: peer, PeerLegID: to, Seq: seq + 1, Text: lie}
+		a.say(&protocol.Talk{Message: text})
 	}
 }
 
 // claim makes an app that has just started report a leg, and send texts to another leg.
-func (w *longCall) claim(a *talker, r invitation.Leg, to *part) {
-	w.after(time.Second, func() { a.say(&invitation.Talk{Leg: &r}) })
+func (w *longCall) claim(a *talker, r protocol.Leg, to *part) {
+	w.after(time.Second, func() { a.say(&protocol.Talk{Leg: &r}) })
 	w.after(5*time.Second, func() { a.forgeTexts(w.id, "", to.legID) })
 }
 
 // stolenReport returns the report of an app with its ticket, or a request for that app's seat.
-func (w *longCall) stolenReport(victim *talker) invitation.Leg {
+func (w *longCall) stolenReport(victim *talker) protocol.Leg {
 	r := victim.current.reported
 	if w.chance(2) {
 		r.Replaces, r.LegID = r.LegID, 7

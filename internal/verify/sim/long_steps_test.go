@@ -6,6 +6,7 @@ import (
 	"time"
 
 	legs "github.com/ringfleet/ringfleet/internal/core/call"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -26,7 +27,7 @@ func (w *longCall) newDevice() invitation.Device { return invitation.Device(w.ne
 // stop closes the page, which logs out, or kills the app.
 func (a *talker) stop(logsOut bool) {
 	if logsOut {
-		a.phone.send(&invitation.Up{Logout: true})
+		a.phone.send(&protocol.Up{Logout: true})
 	}
 	a.phone.kill(0)
 }

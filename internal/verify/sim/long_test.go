@@ -10,6 +10,7 @@ import (
 
 	legs "github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/call/side"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -194,7 +195,7 @@ func (w *longCall) created(*part) {}
 
 func (w *longCall) entered(*part) { w.answeredAt = w.now }
 
-func (w *longCall) receives(a *talker, frame *invitation.Talk) {
+func (w *longCall) receives(a *talker, frame *protocol.Talk) {
 	if frame.Message != nil {
 		w.texts[a]++
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -32,7 +33,7 @@ var mutants = []struct {
 			if up := m.FromDevice; up != nil && up.Call != nil && up.Call.Resumed != nil {
 				call := *up.Call
 				call.Resumed = nil
-				m.FromDevice = &invitation.Up{Call: &call}
+				m.FromDevice = &protocol.Up{Call: &call}
 				if name := up.Call.Resumed.Confirmed; name != "" {
 					m.Facts = &facts.Facts{Confirmed: name}
 				}
@@ -106,17 +107,17 @@ var mutants = []struct {
 	{
 		"only the invitation decides who has answered first", bothAccept,
 		synced(func(_ *node, m *facts.Message, f *facts.Facts) {
-			if r, callee := sender(m, f); callee && r.Reply == invitation.Accept {
+			if r, callee := sender(m, f); callee && r.Reply == protocol.Accept {
 				f.Decision = facts.Decision{Number: f.Caller.Number + 1, Answerer: r.Name}
 			}
 		}),
 	},
 	{"a refuse does not count after an accept", acceptAndRefuse, synced(func(_ *node, m *facts.Message, f *facts.Facts) {
-		if r, callee := sender(m, f); callee && r.Reply == invitation.Refuse {
+		if r, callee := sender(m, f); callee && r.Reply == protocol.Refuse {
 			f.Decision = facts.Decision{Number: f.Caller.Number, Answerer: r.Name, Outcome: invitation.Refused}
 		}
 	})},
-	{"a phone that has confirmed takes only a final end", confirmAtTheLast, told(func(_ *handset, n *invitation.Notice) {
+	{"a phone that has confirmed takes only a final end", confirmAtTheLast, told(func(_ *handset, n *protocol.Notice) {
 		n.Verdict = n.Verdict || n.Local.Terminal()
 	})},
 	{"a phone rings no longer because its caller comes back", callerBackAtTheLast, forgetsTime},
@@ -129,7 +130,7 @@ var mutants = []struct {
 	{
 		"an invitation that is made again learns of the confirm", callerLostAtConfirm,
 		Mutant{ToInvitation: func(n *node, m *home.ToInvitation) {
-			resumed(func(_ *home.ToInvitation, r *invitation.Resumed) { r.Confirmed = "" }).ToInvitation(n, m)
+			resumed(func(_ *home.ToInvitation, r *protocol.Resumed) { r.Confirmed = "" }).ToInvitation(n, m)
 			if up := m.FromDevice; n.world.faults > 0 && up != nil && up.Word != nil &&
 				up.Word.Kind == invitation.WordConfirmed {
 				m.FromDevice = nil
@@ -139,7 +140,7 @@ var mutants = []struct {
 	{
 		"an invitation that has ended is not offered", loginAfterRefuse,
 		Mutant{Message: func(_ *node, m *facts.Message) bool {
-			if m.Sync != nil && m.To.Device.Name == "late" && m.Sync.Facts.State().Stage == invitation.Ended &&
+			if m.Sync != nil && m.To.Device.Name == "late" && m.Sync.Facts.State().Stage == protocol.Ended &&
 				!m.Sync.Facts.Recipient("late").Seen {
 				s := *m.Sync
 				s.Facts.Decision, s.Ring = facts.Decision{}, true

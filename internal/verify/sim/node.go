@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/internal/verify/sim/host"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -101,7 +102,7 @@ func (n *node) ready(a arrival) bool {
 // do calls f on the node. If the node is paused, f runs when the node continues. If the node is down, f never runs.
 func (n *node) do(f func()) { onNode{n, f}.arrive(nil) }
 
-func (n *node) SendToDevice(conn uint64, down *invitation.Down) { n.world.toDevice(conn, down) }
+func (n *node) SendToDevice(conn uint64, down *protocol.Down) { n.world.toDevice(conn, down) }
 
 func (n *node) SendToInvitation(sent *home.ToInvitation) {
 	w, m := n.world, *sent
@@ -131,7 +132,7 @@ func (n *node) AfterHome(h *host.Home) { setTimer(n, h, (*node).tickHome) }
 
 func (n *node) AfterInvitation(v *host.Invitation) {
 	n.world.backEnd.observe(n, v.Machine)
-	if v.Machine.State().Stage == invitation.Ended {
+	if v.Machine.State().Stage == protocol.Ended {
 		n.world.noteEnded(n, v.Key)
 	}
 	setTimer(n, v, (*node).AtInvitation)
@@ -139,12 +140,12 @@ func (n *node) AfterInvitation(v *host.Invitation) {
 
 func (n *node) DirectoryAnswers(in, out *facts.Message) {
 	saysOffline := out.Sync != nil && out.Sync.CalleeOffline && out.Route == facts.Direct
-	if saysOffline && in.Sync.Facts.State().Stage < invitation.Ended {
+	if saysOffline && in.Sync.Facts.State().Stage < protocol.Ended {
 		n.world.judgeNobody(n, out.From.Device.User)
 	}
 }
 
-func (n *node) Expired(v *invitation.View) {
+func (n *node) Expired(v *protocol.View) {
 	n.world.backEnd.ended(n, v, 0)
 	if n.View.StoresOutcomes {
 		n.store(v)

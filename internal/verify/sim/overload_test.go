@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/device"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -81,8 +82,8 @@ func TestResumedSendsDuringOverload(t *testing.T) {
 		w, overloaded := quietWorld(), true
 		w.nodes[0].Senders.Overloaded = func() bool { return overloaded }
 		eve, bob := w.open(0, "eve", "e", invitation.Login{}), w.open(1, "bob", "b", invitation.Login{})
-		eve.request(invitation.Call{
-			Request: invitation.Send, Key: "k", Callee: "bob", Resumed: &invitation.Resumed{Local: state},
+		eve.request(protocol.Call{
+			Request: protocol.Send, Key: "k", Callee: "bob", Resumed: &protocol.Resumed{Local: state},
 		})
 		w.run(10 * time.Second)
 		during := len(bob.notices)

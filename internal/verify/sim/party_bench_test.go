@@ -7,6 +7,7 @@ import (
 	"time"
 
 	legs "github.com/ringfleet/ringfleet/internal/core/call"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -89,7 +90,7 @@ func (m *meter) meeting(b *testing.B, seed uint64, seats int) *party {
 		if i < len(everybody) {
 			user = everybody[i]
 		}
-		p.replies[user], p.accepted[user] = invitation.Accept, true
+		p.replies[user], p.accepted[user] = protocol.Accept, true
 		members = append(members, p.start(user, "tablet"))
 	}
 	p.wait(time.Minute)

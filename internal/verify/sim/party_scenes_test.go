@@ -6,6 +6,7 @@ import (
 	"time"
 
 	legs "github.com/ringfleet/ringfleet/internal/core/call"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/verify/sim/phone"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -59,14 +60,14 @@ func (p *party) outsider() *talker {
 }
 
 // add makes a member add an outsider, who will reply in the given way. It returns nil if there is no outsider.
-func (p *party) add(m *talker, reply invitation.Request) *phone.Line {
+func (p *party) add(m *talker, reply protocol.Request) *phone.Line {
 	guest := p.outsider()
 	if guest == nil {
 		return nil
 	}
 	user := guest.phone.User
 	p.replies[user] = reply
-	if p.calm && reply == invitation.Accept && !p.removed[user] {
+	if p.calm && reply == protocol.Accept && !p.removed[user] {
 		p.in[user] = true
 	}
 	return m.add(user)
@@ -85,12 +86,12 @@ func (p *party) vanish(m *talker, logsOut bool) {
 }
 
 // sneak makes a modified app claim a seat with a report and its ticket, send texts, and add an accomplice.
-func (p *party) sneak(user invitation.User, device invitation.Device, r invitation.Leg) {
+func (p *party) sneak(user invitation.User, device invitation.Device, r protocol.Leg) {
 	a := p.start(user, device)
 	var add *phone.Line
 	p.after(2*time.Second, func() {
-		a.say(&invitation.Talk{Leg: &r})
-		add = a.invite(p.stranger, &invitation.Addition{To: r.ID})
+		a.say(&protocol.Talk{Leg: &r})
+		add = a.invite(p.stranger, &protocol.Addition{To: r.ID})
 	})
 	p.after(4*time.Second, func() {
 		for _, o := range p.talkers() {
@@ -105,19 +106,19 @@ func (p *party) sneak(user invitation.User, device invitation.Device, r invitati
 }
 
 var partyScenes = []scene{
-	{"adds somebody", func(p *party, m *talker) { p.add(m, invitation.Accept) }},
+	{"adds somebody", func(p *party, m *talker) { p.add(m, protocol.Accept) }},
 	{"adds somebody, and so does another member", func(p *party, m *talker) {
-		p.add(m, invitation.Accept)
-		p.add(p.talkers()[0], invitation.Accept)
+		p.add(m, protocol.Accept)
+		p.add(p.talkers()[0], protocol.Accept)
 	}},
-	{"adds somebody who refuses", func(p *party, m *talker) { p.add(m, invitation.Refuse) }},
-	{"adds somebody who does not answer", func(p *party, m *talker) { p.add(m, invitation.NoRequest) }},
+	{"adds somebody who refuses", func(p *party, m *talker) { p.add(m, protocol.Refuse) }},
+	{"adds somebody who does not answer", func(p *party, m *talker) { p.add(m, protocol.NoRequest) }},
 	{"hangs up", func(p *party, m *talker) {
 		p.leaves(m.phone.User)
 		m.leave()
 	}},
 	{"transfers the call at the confirm", func(p *party, m *talker) {
-		add, leg := p.add(m, invitation.Accept), m.current
+		add, leg := p.add(m, protocol.Accept), m.current
 		if add == nil {
 			return
 		}

@@ -10,6 +10,7 @@ import (
 
 	legs "github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/call/side"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -73,7 +74,7 @@ type party struct {
 	in, out  map[invitation.User]bool
 	removed  map[invitation.User]bool
 	accepted map[invitation.User]bool // who has ever asked to be in the call
-	replies  map[invitation.User]invitation.Request
+	replies  map[invitation.User]protocol.Request
 
 	talked map[invitation.User]time.Duration
 	stays  map[stay]*legs.MemberEvent // the event that a back end keeps
@@ -100,7 +101,7 @@ func newParty(seed uint64, m Mutant, trace io.Writer) *party {
 	users := func() map[invitation.User]bool { return map[invitation.User]bool{} }
 	p := &party{
 		longCall: w, open: w.chance(3), liarHears: w.chance(2), copied: map[uint32]bool{}, lossless: true, in: users(),
-		out: users(), removed: users(), accepted: users(), replies: map[invitation.User]invitation.Request{},
+		out: users(), removed: users(), accepted: users(), replies: map[invitation.User]protocol.Request{},
 		talked: map[invitation.User]time.Duration{}, stays: map[stay]*legs.MemberEvent{},
 	}
 	w.plot = p
@@ -137,11 +138,11 @@ func (p *party) begin() {
 	p.countTalk()
 	alice, first := p.apps[0], everybody[:3+p.IntN(4)]
 	for i, user := range first {
-		p.in[user], p.replies[user] = true, invitation.Accept
+		p.in[user], p.replies[user] = true, protocol.Accept
 		switch {
 		case i == 0:
 		case p.open:
-			alice.invite(user, &invitation.Addition{Open: true})
+			alice.invite(user, &protocol.Addition{Open: true})
 		case i == 1:
 			alice.invite(user, nil)
 			p.wait(5 * time.Second)
@@ -182,14 +183,14 @@ func (p *party) legID(m *talker, id invitation.ID) uint32 {
 func (p *party) created(leg *part) {
 	h := leg.app.phone
 	line, reply := h.Line(leg.id, invitation.Callee), p.replies[h.User]
-	if !h.Rings(line) || reply == invitation.NoRequest {
+	if !h.Rings(line) || reply == protocol.NoRequest {
 		return
 	}
 	p.after(p.between(0, [...]time.Duration{10 * time.Millisecond, 3 * time.Second}[p.IntN(2)]), func() {
 		if h.Over || !h.Rings(line) {
 			return
 		}
-		accepts := reply == invitation.Accept && !p.inCall(h.User)
+		accepts := reply == protocol.Accept && !p.inCall(h.User)
 		p.accepted[h.User] = p.accepted[h.User] || accepts
 		h.answer(&call{id: leg.id}, !accepts)
 	})
@@ -204,7 +205,7 @@ func (p *party) entered(leg *part) {
 }
 
 // distort makes a liar claim more time, name a stranger as a member, and hear either everybody or nobody.
-func (p *party) distort(m *talker, r *invitation.Leg) {
+func (p *party) distort(m *talker, r *protocol.Leg) {
 	if m.phone.User != p.liar || r.Group == nil {
 		return
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/verify/sim/phone"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -106,7 +107,7 @@ func (p *handset) connectTo(n *node) {
 	w.inOrder(p, conn, p.delay(), loginArrives{n, p, conn, login, 0})
 	for _, up := range p.Repeat() {
 		for _, c := range w.calls {
-			if up.Call.Request == invitation.Send && c.id == invitation.NewID(p.User, p.Device, up.Call.Key) {
+			if up.Call.Request == protocol.Send && c.id == invitation.NewID(p.User, p.Device, up.Call.Key) {
 				c.againAt = w.now
 			}
 		}
@@ -126,7 +127,7 @@ func (n *node) connect(d facts.Device, conn uint64, age time.Duration, login *in
 func (p *handset) delay() time.Duration { return p.latency + p.world.ms(1, 10) }
 
 // send sends a message from the phone to its node.
-func (p *handset) send(up *invitation.Up) {
+func (p *handset) send(up *protocol.Up) {
 	conn, n := p.Conn, p.node
 	if conn == 0 {
 		return
@@ -135,7 +136,7 @@ func (p *handset) send(up *invitation.Up) {
 }
 
 // toDevice sends a message from a node to the phone with this connection.
-func (w *World) toDevice(conn uint64, d *invitation.Down) {
+func (w *World) toDevice(conn uint64, d *protocol.Down) {
 	if receive := w.scripted[conn]; receive != nil {
 		receive(d)
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -65,14 +66,14 @@ func TestEarlierHomeIsAsked(t *testing.T) {
 		stamp := w.open(0, "bob", "b", invitation.Login{}).welcome.Stamp
 		w.run(time.Second)
 		f := facts.Facts{
-			Invite: &invitation.Terms{ID: id, Caller: "alice", Device: "a", Callee: "bob", Timers: invitation.DefaultTimers},
+			Invite: &protocol.Terms{ID: id, Caller: "alice", Device: "a", Callee: "bob", Timers: invitation.DefaultTimers},
 			Caller: facts.Place{Number: 1, Node: w.nodes[1].View.Self}, Confirmed: "b",
 		}
 		if knowsPlace { // and another device has tried to accept long before
 			f.Set(facts.Recipient{
-				Name: "b", Place: facts.Place{Number: stamp + 1, Node: w.nodes[2].View.Self}, Seen: true, Reply: invitation.Accept,
+				Name: "b", Place: facts.Place{Number: stamp + 1, Node: w.nodes[2].View.Self}, Seen: true, Reply: protocol.Accept,
 			})
-			f.Deadlines[invitation.Accepting] = n.Now().Add(time.Second)
+			f.Deadlines[protocol.Accepting] = n.Now().Add(time.Second)
 		}
 		w.mutant.Message = func(_ *node, m *facts.Message) bool {
 			if m.Sync != nil && m.Sync.Facts.Recipient("b").End != invitation.RemoteIdle {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/device"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -27,13 +28,13 @@ func TestFinal(t *testing.T) {
 	w := quietWorld()
 	alice, bob := w.open(0, "alice", "a", invitation.Login{}), w.open(1, "bob", "b", invitation.Login{})
 	id := alice.send("k", "bob").ID
-	bob.request(invitation.Call{Request: invitation.Accept, ID: id})
+	bob.request(protocol.Call{Request: protocol.Accept, ID: id})
 	w.run(config.Timers.AcceptWindow)
 	v := alice.n.Invitation(id).Machine
-	if s := v.Summary(); s.View.Stage != invitation.Ended || s.Final {
+	if s := v.Summary(); s.View.Stage != protocol.Ended || s.Final {
 		t.Errorf("after the accept window: stage %v, final %v", s.View.Stage, s.Final)
 	}
-	alice.say(invitation.Up{
+	alice.say(protocol.Up{
 		Word: &invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordDone, Local: invitation.LocalFailure},
 	})
 	w.run(time.Second)
@@ -52,12 +53,12 @@ func TestConfirmOfAnother(t *testing.T) {
 	w.mutant.Message = func(_ *node, m *facts.Message) bool {
 		return m.From.Device != tablet.device && m.To.Device != tablet.device
 	}
-	tablet.request(invitation.Call{Request: invitation.Accept, ID: id})
-	desk.request(invitation.Call{Request: invitation.Accept, ID: id})
+	tablet.request(protocol.Call{Request: protocol.Accept, ID: id})
+	desk.request(protocol.Call{Request: protocol.Accept, ID: id})
 	if got := alice.last().Confirm; got != "desk" {
 		t.Fatalf("alice is asked to confirm %q", got)
 	}
-	alice.say(invitation.Up{
+	alice.say(protocol.Up{
 		Word: &invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordConfirmed, Named: "tablet"},
 	})
 	w.run(time.Second)
@@ -176,8 +177,8 @@ func TestLastEndsAreRemembered(t *testing.T) {
 	var ids []invitation.ID
 	for i := range config.Remember + forgotten {
 		id := alice.send(fmt.Sprint("k", i), "bob").ID
-		alice.request(invitation.Call{Request: invitation.Cancel, ID: id})
-		alice.say(invitation.Up{
+		alice.request(protocol.Call{Request: protocol.Cancel, ID: id})
+		alice.say(protocol.Up{
 			Word: &invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordDone, Local: invitation.LocalCanceled},
 		})
 		w.run(time.Second)
@@ -188,7 +189,7 @@ func TestLastEndsAreRemembered(t *testing.T) {
 		if i < forgotten {
 			want = invitation.NotFound
 		}
-		if got := alice.request(invitation.Call{Request: invitation.Cancel, ID: id}).Error; got != want {
+		if got := alice.request(protocol.Call{Request: protocol.Cancel, ID: id}).Error; got != want {
 			t.Errorf("call %d of %d: %v, want %v", i+1, len(ids), got, want)
 		}
 	}

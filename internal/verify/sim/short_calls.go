@@ -8,6 +8,7 @@ import (
 
 	legs "github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/call/side"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -115,10 +116,10 @@ func (t *shortCalls) created(p *part) {
 }
 
 // The apps of short calls report truly, and they make no groups. The judge needs only their events.
-func (t *shortCalls) entered(*part)                      {}
-func (t *shortCalls) distort(*talker, *invitation.Leg)   {}
-func (t *shortCalls) receives(*talker, *invitation.Talk) {}
-func (t *shortCalls) memberEvent(*legs.MemberEvent)      {}
+func (t *shortCalls) entered(*part)                    {}
+func (t *shortCalls) distort(*talker, *protocol.Leg)   {}
+func (t *shortCalls) receives(*talker, *protocol.Talk) {}
+func (t *shortCalls) memberEvent(*legs.MemberEvent)    {}
 
 // moment returns the time until one of the world's moments, or a short time if the chosen moment has passed.
 func (t *shortCalls) moment() time.Duration {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -207,7 +208,7 @@ func (t *shortCalls) mayRepeatEvent(p, other *part, lastEvent Time) bool {
 }
 
 // loggedOutAt reports whether the user whom an event blames has logged out on a connection to the node n.
-func (t *shortCalls) loggedOutAt(n *node, id invitation.ID, end *invitation.CallEnd) bool {
+func (t *shortCalls) loggedOutAt(n *node, id invitation.ID, end *protocol.CallEnd) bool {
 	by := t.answered(id, end.By)
 	if by == nil || end.Reason != invitation.CallLoggedOut {
 		return false

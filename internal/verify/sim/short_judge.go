@@ -8,6 +8,8 @@ import (
 	legs "github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/call/side"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -127,7 +129,7 @@ func (t *shortCalls) judgeEnded(p *part) {
 		return
 	}
 	answeredAt := max(p.answeredAt, other.answeredAt)
-	hungUpAt := max(invitation.Earliest(invitation.Earliest(p.hungUpAt, other.hungUpAt), t.hungUp[p.id]), answeredAt)
+	hungUpAt := max(mono.Earliest(mono.Earliest(p.hungUpAt, other.hungUpAt), t.hungUp[p.id]), answeredAt)
 	createdAt := min(p.createdAt, other.createdAt)
 	mayBeLate := t.disturbed(max(createdAt, hungUpAt.Add(-t.repairTime())), p.app, other.app)
 	switch late := w.now.Sub(hungUpAt); {
@@ -147,7 +149,7 @@ func (t *shortCalls) judgeEnded(p *part) {
 
 // judgeEnd checks how a call has ended after the app of the honest leg received Accepted. The argument `told` names who
 // received the end.
-func (t *shortCalls) judgeEnd(told string, honest *part, end *invitation.CallEnd) {
+func (t *shortCalls) judgeEnd(told string, honest *part, end *protocol.CallEnd) {
 	w := t.world
 	by := t.answered(honest.id, end.By)
 	var happened bool

@@ -3,6 +3,7 @@ package sim
 import (
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -48,7 +49,7 @@ func (t *shortCalls) lie(a *talker) {
 		return
 	}
 	victim := t.parts[w.IntN(len(t.parts))]
-	leg := &invitation.Leg{
+	leg := &protocol.Leg{
 		ID: victim.id, LegID: 1 + uint32(w.IntN(len(t.parts)+1)), Side: opposite(victim.side),
 		Peer: victim.app.phone.User, PeerSeen: w.IntN(2) == 0, Answered: w.IntN(4) > 0, Busy: w.IntN(2) == 0,
 		Talk: [...]time.Duration{0, w.ms(0, 60_000), 1000 * time.Hour}[w.IntN(3)],
@@ -63,15 +64,15 @@ func (t *shortCalls) lie(a *talker) {
 		leg.PeerDevice = victim.app.phone.Device
 	}
 	if w.IntN(3) == 0 {
-		leg.End = &invitation.CallEnd{
+		leg.End = &protocol.CallEnd{
 			Reason: invitation.CallEndReason(1 + w.IntN(6)), By: invitation.Side(w.IntN(3)), Text: lie, Talk: leg.Talk,
 		}
 	}
-	a.say(&invitation.Talk{Leg: leg})
-	message := &invitation.CallMessage{
+	a.say(&protocol.Talk{Leg: leg})
+	message := &protocol.CallMessage{
 		ID: victim.id, PeerLegID: victim.legID, Seq: uint32(w.IntN(6)), Ack: uint32(w.IntN(50)), Text: lie,
 	}
-	w.after(w.ms(0, 200), func() { a.say(&invitation.Talk{Message: message}) })
+	w.after(w.ms(0, 200), func() { a.say(&protocol.Talk{Message: message}) })
 }
 
 func opposite(s invitation.Side) invitation.Side {

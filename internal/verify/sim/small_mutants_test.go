@@ -7,14 +7,15 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/device"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/load/judge"
 	"github.com/ringfleet/ringfleet/internal/verify/sim/phone"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // told returns a mutant whose phones receive altered notices.
-func told(change func(p *handset, n *invitation.Notice)) Mutant {
-	return Mutant{Phone: func(p *handset, d *invitation.Down) phone.Output {
+func told(change func(p *handset, n *protocol.Notice)) Mutant {
+	return Mutant{Phone: func(p *handset, d *protocol.Down) phone.Output {
 		c := *d
 		if d.Notice != nil {
 			n := *d.Notice
@@ -32,8 +33,8 @@ func told(change func(p *handset, n *invitation.Notice)) Mutant {
 
 // phones returns a mutant in which phones behave differently. n is the notice that they received about an invitation,
 // and l is what they knew before.
-func phones(change func(p *handset, n *invitation.Notice, l phone.Line, out *phone.Output)) Mutant {
-	return Mutant{Phone: func(p *handset, d *invitation.Down) phone.Output {
+func phones(change func(p *handset, n *protocol.Notice, l phone.Line, out *phone.Output)) Mutant {
+	return Mutant{Phone: func(p *handset, d *protocol.Down) phone.Output {
 		n, before := d.Notice, phone.Line{}
 		if d.Answer != nil {
 			n = d.Answer.Notice
@@ -64,13 +65,13 @@ func synced(change func(n *node, m *facts.Message, f *facts.Facts)) Mutant {
 }
 
 // resumed returns a mutant in which the caller's phone sends something else when it sends an invitation again.
-func resumed(change func(m *home.ToInvitation, r *invitation.Resumed)) Mutant {
+func resumed(change func(m *home.ToInvitation, r *protocol.Resumed)) Mutant {
 	return Mutant{ToInvitation: func(_ *node, m *home.ToInvitation) {
 		if up := m.FromDevice; up != nil && up.Call != nil && up.Call.Resumed != nil {
 			call, r := *up.Call, *up.Call.Resumed
 			call.Resumed = &r
 			change(m, &r)
-			m.FromDevice = &invitation.Up{Call: &call}
+			m.FromDevice = &protocol.Up{Call: &call}
 		}
 	}}
 }
@@ -89,28 +90,28 @@ var smallMutants = []struct {
 }{
 	{
 		"the caller's phone takes its own confirm for the end", OneSided, one,
-		phones(func(p *handset, n *invitation.Notice, _ phone.Line, out *phone.Output) {
+		phones(func(p *handset, n *protocol.Notice, _ phone.Line, out *phone.Output) {
 			if n.Confirm != "" {
 				end := *n
 				end.Local, end.Verdict = invitation.LocalAcceptedByRemote, true
-				more := p.Take(&invitation.Down{Notice: &end})
+				more := p.Take(&protocol.Down{Notice: &end})
 				out.Events, out.Ups = append(out.Events, more.Events...), append(out.Ups, more.Ups...)
 			}
 		}),
 	},
 	{
 		"the caller's phone takes itself for canceled after its confirm", OneSided, one,
-		phones(func(p *handset, n *invitation.Notice, _ phone.Line, out *phone.Output) {
+		phones(func(p *handset, n *protocol.Notice, _ phone.Line, out *phone.Output) {
 			if n.Confirm != "" {
 				end := *n
 				end.Local, end.Reason, end.Verdict = invitation.LocalCanceled, invitation.CallerCanceled, true
-				out.Events = append(out.Events, p.Take(&invitation.Down{Notice: &end}).Events...)
+				out.Events = append(out.Events, p.Take(&protocol.Down{Notice: &end}).Events...)
 			}
 		}),
 	},
 	{
 		"the callee's phone denies that it was told accepted", OneSided, one,
-		phones(func(_ *handset, _ *invitation.Notice, _ phone.Line, out *phone.Output) {
+		phones(func(_ *handset, _ *protocol.Notice, _ phone.Line, out *phone.Output) {
 			for i := range out.Ups {
 				if w := out.Ups[i].Word; w != nil && w.Remote == invitation.RemoteAccepted {
 					w.Remote = invitation.RemoteFailure
@@ -120,7 +121,7 @@ var smallMutants = []struct {
 	},
 	{
 		"nobody takes notice that the callee's phone was told accepted", OneSided, one,
-		phones(func(_ *handset, _ *invitation.Notice, _ phone.Line, out *phone.Output) {
+		phones(func(_ *handset, _ *protocol.Notice, _ phone.Line, out *phone.Output) {
 			for i := range out.Ups {
 				if w := out.Ups[i].Word; w != nil && w.Remote == invitation.RemoteAccepted {
 					w.Kind, w.Remote = invitation.WordSeen, invitation.RemoteIdle
@@ -129,10 +130,10 @@ var smallMutants = []struct {
 		}),
 	},
 	{"the time to ring is not kept", Late, one, Mutant{ToInvitation: func(_ *node, m *home.ToInvitation) {
-		if up := m.FromDevice; up != nil && up.Call != nil && up.Call.Request == invitation.Send {
+		if up := m.FromDevice; up != nil && up.Call != nil && up.Call.Request == protocol.Send {
 			call := *up.Call
 			call.Timers.Expire = time.Minute
-			m.FromDevice = &invitation.Up{Call: &call}
+			m.FromDevice = &protocol.Up{Call: &call}
 		}
 	}}},
 	{
@@ -141,15 +142,15 @@ var smallMutants = []struct {
 			return m.Sync == nil || !m.Sync.WantReply
 		}},
 	},
-	{"an end is not passed on to the phones", Late, one, told(func(_ *handset, n *invitation.Notice) {
+	{"an end is not passed on to the phones", Late, one, told(func(_ *handset, n *protocol.Notice) {
 		if n.Reason == invitation.Expired {
-			*n = invitation.Notice{ID: invitation.ID{1}}
+			*n = protocol.Notice{ID: invitation.ID{1}}
 		}
 	})},
-	{"no end is final", Late, one, told(func(_ *handset, n *invitation.Notice) { n.Verdict = false })},
+	{"no end is final", Late, one, told(func(_ *handset, n *protocol.Notice) { n.Verdict = false })},
 	{
 		"a repeated outcome reaches the app again", Order, one.with(double),
-		phones(func(_ *handset, n *invitation.Notice, l phone.Line, out *phone.Output) {
+		phones(func(_ *handset, n *protocol.Notice, l phone.Line, out *phone.Output) {
 			if l.Local != nil && l.Local.State().Terminal() {
 				out.Events = append(out.Events, toldEvent(n, device.Failed))
 			}
@@ -157,7 +158,7 @@ var smallMutants = []struct {
 	},
 	{
 		"a phone takes a second end", Order, one.with(double),
-		phones(func(_ *handset, n *invitation.Notice, l phone.Line, out *phone.Output) {
+		phones(func(_ *handset, n *protocol.Notice, l phone.Line, out *phone.Output) {
 			if l.Remote != nil && l.Remote.State().Terminal() {
 				out.Events = append(out.Events, toldEvent(n, device.Canceled))
 			}
@@ -165,7 +166,7 @@ var smallMutants = []struct {
 	},
 	{
 		"ReceivedByPeer comes after the end", Order, one,
-		phones(func(_ *handset, n *invitation.Notice, l phone.Line, out *phone.Output) {
+		phones(func(_ *handset, n *protocol.Notice, l phone.Line, out *phone.Output) {
 			if l.Local != nil && l.Local.State() < invitation.LocalReceivedByRemote && n.Local.Terminal() {
 				out.Events = append(out.Events, toldEvent(n, device.ReceivedByPeer))
 			}
@@ -173,7 +174,7 @@ var smallMutants = []struct {
 	},
 	{
 		"a phone rings for each notice that an invitation lives", Order, one,
-		phones(func(_ *handset, n *invitation.Notice, l phone.Line, out *phone.Output) {
+		phones(func(_ *handset, n *protocol.Notice, l phone.Line, out *phone.Output) {
 			if l.Remote != nil && !n.Remote.Terminal() {
 				out.Events = append(out.Events, toldEvent(n, device.Received))
 			}
@@ -188,7 +189,7 @@ var smallMutants = []struct {
 						if p.device().Name == r.Name && p.node == n {
 							p.handle(phone.Output{
 								Events: []phone.Event{
-									toldEvent(&invitation.Notice{
+									toldEvent(&protocol.Notice{
 										ID: m.Sync.ID, Side: invitation.Callee, Remote: invitation.RemoteFailure,
 									}, device.Failed),
 								},
@@ -201,33 +202,33 @@ var smallMutants = []struct {
 		}},
 	},
 	{"a cancel is answered and forgotten", Unfair, one, Mutant{ToInvitation: func(n *node, m *home.ToInvitation) {
-		if up := m.FromDevice; up != nil && up.Call != nil && up.Call.Request == invitation.Cancel {
-			n.world.toDevice(m.Caller.Conn, &invitation.Down{
-				Answer: &invitation.Answer{Request: invitation.Cancel, RequestID: up.Call.RequestID, ID: m.ID},
+		if up := m.FromDevice; up != nil && up.Call != nil && up.Call.Request == protocol.Cancel {
+			n.world.toDevice(m.Caller.Conn, &protocol.Down{
+				Answer: &protocol.Answer{Request: protocol.Cancel, RequestID: up.Call.RequestID, ID: m.ID},
 			})
 			m.FromDevice = nil
 		}
 	}}},
 	{
 		"a request that comes too late is answered with OK", Unfair, one,
-		Mutant{Phone: func(p *handset, d *invitation.Down) phone.Output {
+		Mutant{Phone: func(p *handset, d *protocol.Down) phone.Output {
 			if d.Answer != nil && d.Answer.Error == invitation.AlreadyEnd {
 				a := *d.Answer
 				a.Error = invitation.OK
-				d = &invitation.Down{Answer: &a}
+				d = &protocol.Down{Answer: &a}
 			}
 			return p.Take(d)
 		}},
 	},
 	{"a refuse does not count", Late, one, synced(func(_ *node, m *facts.Message, f *facts.Facts) {
-		if r, callee := sender(m, f); callee && r.Reply == invitation.Refuse {
-			r.Reply = invitation.NoRequest
+		if r, callee := sender(m, f); callee && r.Reply == protocol.Refuse {
+			r.Reply = protocol.NoRequest
 			f.Set(r)
 		}
 	})},
 	{
 		"that the caller's phone has confirmed is taken for the end", OneSided, one.with(callerLost),
-		resumed(func(m *home.ToInvitation, r *invitation.Resumed) {
+		resumed(func(m *home.ToInvitation, r *protocol.Resumed) {
 			if r.Confirmed != "" {
 				m.Facts = &facts.Facts{Recipients: []facts.Recipient{{Name: r.Confirmed, End: invitation.RemoteAccepted}}}
 			}
@@ -236,7 +237,7 @@ var smallMutants = []struct {
 	{
 		"an accept is taken for one that was confirmed", TwoEndings, one,
 		synced(func(_ *node, m *facts.Message, f *facts.Facts) {
-			if r, callee := sender(m, f); callee && r.Reply == invitation.Accept {
+			if r, callee := sender(m, f); callee && r.Reply == protocol.Accept {
 				f.Confirmed = r.Name
 			}
 		}),
@@ -251,13 +252,13 @@ var smallMutants = []struct {
 		}),
 	},
 	{"an accept wins over an earlier cancel", OneSided, one, synced(func(_ *node, m *facts.Message, f *facts.Facts) {
-		if r := f.Recipient(m.To.Device.Name); f.Decision.Outcome == invitation.Canceled && r.Reply == invitation.Accept {
+		if r := f.Recipient(m.To.Device.Name); f.Decision.Outcome == invitation.Canceled && r.Reply == protocol.Accept {
 			f.Confirmed = r.Name
 		}
 	})},
 	{
 		"an invitation that is made again ends without asking", OneSided, calls(one.Phones, acceptOnly).with(callerLost),
-		resumed(func(m *home.ToInvitation, r *invitation.Resumed) {
+		resumed(func(m *home.ToInvitation, r *protocol.Resumed) {
 			if r.Confirmed != "" {
 				m.Facts = &facts.Facts{Decision: facts.Decision{Number: m.Caller.Place.Number, Answerer: r.Confirmed, GaveUp: true}}
 			}
@@ -277,17 +278,17 @@ var loserNotTold = Mutant{ToInvitation: func(_ *node, m *home.ToInvitation) {
 // forgetsTime drops the remaining time of an invitation from all messages, so its timer restarts.
 var forgetsTime = Mutant{
 	Message: synced(func(n *node, _ *facts.Message, f *facts.Facts) {
-		if at := &f.Deadlines[invitation.Ringing]; *at != 0 {
+		if at := &f.Deadlines[protocol.Ringing]; *at != 0 {
 			*at = n.Now().Add(time.Minute)
 		}
 	}).Message,
-	ToInvitation: resumed(func(_ *home.ToInvitation, r *invitation.Resumed) {
+	ToInvitation: resumed(func(_ *home.ToInvitation, r *protocol.Resumed) {
 		r.Remaining = time.Minute
 	}).ToInvitation,
 }
 
 // toldEvent returns an event that a correct phone would never give to its app.
-func toldEvent(n *invitation.Notice, e device.Event) phone.Event {
+func toldEvent(n *protocol.Notice, e device.Event) phone.Event {
 	told := judge.Event{Side: n.Side, Event: e, State: uint8(n.Local) + uint8(n.Remote), Code: n.Code, Reason: n.Reason}
 	return phone.Event{ID: n.ID, Event: told}
 }

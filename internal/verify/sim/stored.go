@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/strength"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -21,7 +22,7 @@ const (
 
 // storedOutcome is an entry of a node's table.
 type storedOutcome struct {
-	invitation.View
+	protocol.View
 	until   Time
 	knownBy []facts.Member // the holders that have acknowledged it
 	sending bool           // a timer will send it
@@ -38,14 +39,14 @@ func (n *node) storedOutcome(id invitation.ID) *storedOutcome {
 }
 
 // store adds an outcome that this node has decided.
-func (n *node) store(v *invitation.View) {
+func (n *node) store(v *protocol.View) {
 	if o := n.addOutcome(v, n.world.now.Add(config.Timers.Linger)); o != nil {
 		n.replicate(o, n.world.between(0, replicaBatch))
 	}
 }
 
 // addOutcome returns the new entry, or nil if the node has an outcome that is at least as strong.
-func (n *node) addOutcome(v *invitation.View, until Time) *storedOutcome {
+func (n *node) addOutcome(v *protocol.View, until Time) *storedOutcome {
 	if old := n.storedOutcome(v.Terms.ID); old != nil {
 		if strength.Of(old.Outcome, old.Reason) >= strength.Of(v.Outcome, v.Reason) {
 			return nil
@@ -58,7 +59,7 @@ func (n *node) addOutcome(v *invitation.View, until Time) *storedOutcome {
 }
 
 // holders returns the owners of both users or, if that is one node, that node and its successor.
-func (n *node) holders(t *invitation.Terms) []facts.Member {
+func (n *node) holders(t *protocol.Terms) []facts.Member {
 	first, second := n.View.Owner(t.Caller), n.View.Owner(t.Callee)
 	if first == second && len(n.View.Members) > 1 {
 		others := slices.DeleteFunc(slices.Clone(n.View.Members), func(m facts.Member) bool { return m == first })

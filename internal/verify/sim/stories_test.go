@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/device"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -189,7 +190,7 @@ func TestSuspendedUntilAfterTheEnd(t *testing.T) {
 		for range 1_000 {
 			w.run(100 * time.Millisecond)
 			for _, v := range node.Invitations {
-				if s := v.Machine.State(); s.Stage == invitation.Ended && s.Outcome != invitation.Accepted {
+				if s := v.Machine.State(); s.Stage == protocol.Ended && s.Outcome != invitation.Accepted {
 					t.Fatalf("seed %d: the earlier node has it end as %v, %v; alice was told %+v", seed, s.Outcome, s.Reason,
 						c.parts[alice])
 				}
@@ -590,9 +591,9 @@ func TestAcceptAfterTheEnd(t *testing.T) {
 func saysWhatPhoneSaid(sync *facts.Sync) bool {
 	r := sync.Facts.Recipient("b0")
 	if sync.Side == invitation.Caller {
-		return r.Seen && r.Reply == invitation.NoRequest
+		return r.Seen && r.Reply == protocol.NoRequest
 	}
-	return sync.Facts.State().Stage == invitation.Confirmed
+	return sync.Facts.State().Stage == protocol.Confirmed
 }
 
 // TestCost checks that an accepted call takes as many messages between nodes as docs/contributors/adr/0015-homes.md

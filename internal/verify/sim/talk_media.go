@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/call/side"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/verify/sim/phone"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -50,9 +51,9 @@ func (a *talker) inCall() bool {
 }
 
 // invite calls a user, or adds one.
-func (a *talker) invite(callee invitation.User, adds *invitation.Addition) *phone.Line {
+func (a *talker) invite(callee invitation.User, adds *protocol.Addition) *phone.Line {
 	h := a.phone
-	send := invitation.Call{Key: h.world.newName("k"), Callee: callee, Adds: adds}
+	send := protocol.Call{Key: h.world.newName("k"), Callee: callee, Adds: adds}
 	if adds != nil && adds.Open {
 		send.Group = "open"
 	}
@@ -65,7 +66,7 @@ func (a *talker) invite(callee invitation.User, adds *invitation.Addition) *phon
 
 // add adds a user to the app's call.
 func (a *talker) add(user invitation.User) *phone.Line {
-	return a.invite(user, &invitation.Addition{To: a.current.ID()})
+	return a.invite(user, &protocol.Addition{To: a.current.ID()})
 }
 
 // switchTo makes an accepted leg the current one, and reports whether the app wants that leg. The founder of an open

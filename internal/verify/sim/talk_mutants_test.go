@@ -7,6 +7,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/call/side"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/lease"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -39,7 +40,7 @@ var callMutants = []callMutant{
 		"a device cannot forge who has hung up", RunWithCalls, 16, FalseEnd,
 		changedSync(func(e *legs.Envelope, s *legs.Sync) {
 			if s.End != nil && s.End.Reason == invitation.CallLost && e.From.Device.User == talkLiar {
-				s.End = &invitation.CallEnd{Reason: invitation.CallHungUp, By: opposite(s.Side)}
+				s.End = &protocol.CallEnd{Reason: invitation.CallHungUp, By: opposite(s.Side)}
 			}
 		}),
 	},
@@ -73,30 +74,30 @@ var callMutants = []callMutant{
 
 	// The rules of devices.
 	{"a device reports its legs after each Welcome", RunWithCalls, 13, FalselyLost, TalkMutant{
-		Up: func(a *talker, t *invitation.Talk) bool { return t.Leg == nil || !a.welcomes },
+		Up: func(a *talker, t *protocol.Talk) bool { return t.Leg == nil || !a.welcomes },
 	}},
-	{"a device reports that it has seen the other side", RunWithCalls, 6408, LateEnd, changedLeg(func(l *invitation.Leg) {
+	{"a device reports that it has seen the other side", RunWithCalls, 6408, LateEnd, changedLeg(func(l *protocol.Leg) {
 		l.PeerSeen = false
 	})},
 	{
 		"a caller names the device that it has confirmed", RunWithCalls, 43, FalselyLost,
-		changedLeg(func(l *invitation.Leg) { l.PeerDevice = "" }),
+		changedLeg(func(l *protocol.Leg) { l.PeerDevice = "" }),
 	},
-	{"a device in a call is busy", RunWithCalls, 21, NotBusy, changedLeg(func(l *invitation.Leg) { l.Busy = false })},
+	{"a device in a call is busy", RunWithCalls, 21, NotBusy, changedLeg(func(l *protocol.Leg) { l.Busy = false })},
 	{
 		"an app with call waiting is not busy",
 		RunWithCalls,
 		9,
 		StaysBusy,
-		changedLeg(func(l *invitation.Leg) { l.Busy = l.Answered }),
+		changedLeg(func(l *protocol.Leg) { l.Busy = l.Answered }),
 	},
 	{"each leg has its own id", RunWithCalls, 180, FalselyLost, TalkMutant{SameLeg: true}},
 	{"a device repeats its messages", RunWithCalls, 43, Stalled, TalkMutant{
-		Up: func(a *talker, t *invitation.Talk) bool { return t.Message == nil || !a.ticks },
+		Up: func(a *talker, t *protocol.Talk) bool { return t.Message == nil || !a.ticks },
 	}},
 	{"a device takes only the next number", RunWithCalls, 1, Garbled, TalkMutant{Down: takesAnyNumber}},
 	{"a device acknowledges only what has arrived", RunWithCalls, 0, Garbled, TalkMutant{
-		Up: func(_ *talker, t *invitation.Talk) bool {
+		Up: func(_ *talker, t *protocol.Talk) bool {
 			if t.Message != nil && t.Message.Seq == 0 {
 				t.Message.Ack++
 			}
@@ -104,12 +105,12 @@ var callMutants = []callMutant{
 		},
 	}},
 	{"a device drops a repeated message without a call", RunWithCalls, 0, Garbled, TalkMutant{
-		Down: func(a *talker, t *invitation.Talk) bool {
+		Down: func(a *talker, t *protocol.Talk) bool {
 			if t.Peer != nil {
 				a.step(func(s *side.Step) {
 					again := *t.Peer
 					again.Stream++
-					a.Receive(s, &invitation.Talk{Peer: &again})
+					a.Receive(s, &protocol.Talk{Peer: &again})
 				})
 			}
 			return true
@@ -123,11 +124,11 @@ var callMutants = []callMutant{
 	},
 	{
 		"a home waits for its own device that had media", longCalls, 9, Broken,
-		edit{"absence.go", `l.own.Media == invitation.MediaUnreported:`, `true:`},
+		edit{"absence.go", `l.own.Media == protocol.MediaUnreported:`, `true:`},
 	},
 	{
 		"an app without reports gets only the grace", longCalls, 201, Broken,
-		edit{"absence.go", `p.heard() && p.Media == invitation.MediaUnreported`, `false`},
+		edit{"absence.go", `p.heard() && p.Media == protocol.MediaUnreported`, `false`},
 	},
 	{
 		"the grace begins when the media stops", longCalls, 52, Broken,
@@ -349,8 +350,8 @@ func changedSync(change func(*legs.Envelope, *legs.Sync)) Mutant {
 }
 
 // changedLeg returns a mutant whose apps change each leg that they report.
-func changedLeg(change func(*invitation.Leg)) Mutant {
-	return Mutant{Talk: TalkMutant{Up: func(_ *talker, t *invitation.Talk) bool {
+func changedLeg(change func(*protocol.Leg)) Mutant {
+	return Mutant{Talk: TalkMutant{Up: func(_ *talker, t *protocol.Talk) bool {
 		if t.Leg != nil {
 			change(t.Leg)
 		}
@@ -383,7 +384,7 @@ func posesAsOtherSide(n *node, e *legs.Envelope) bool {
 	return true
 }
 
-func takesAnyNumber(a *talker, t *invitation.Talk) bool {
+func takesAnyNumber(a *talker, t *protocol.Talk) bool {
 	if m := t.Message; m != nil && m.Seq != 0 && a.part(m.ID) != nil {
 		t.Message = new(*m)
 		t.Message.Seq = uint32(a.part(m.ID).received[a.talks.parts[(m.PeerLegID-1)%uint32(len(a.talks.parts))]] + 1)

@@ -6,6 +6,8 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/call/side"
 	"github.com/ringfleet/ringfleet/internal/core/device"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/internal/verify/sim/phone"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -30,7 +32,7 @@ type talker struct {
 	waits  bool // the app wants call waiting, so it is never busy
 	*media      // nil: the app exchanges only texts, and may be in several calls at once
 
-	notice *invitation.Notice // the notice that the phone is handling; may be nil
+	notice *protocol.Notice // the notice that the phone is handling; may be nil
 	parts  []*part
 	timer  Time
 
@@ -54,7 +56,7 @@ type part struct {
 	peer  invitation.User
 	line  *phone.Line // of a caller
 
-	reported invitation.Leg // its last report before its end
+	reported protocol.Leg // its last report before its end
 
 	createdAt, busyAt, answeredAt, hungUpAt, endedAt Time // each is 0 until then
 	settledAt                                        Time // when the app got the view that lets it forget the leg
@@ -95,13 +97,13 @@ func (a *talker) step(input func(*side.Step)) {
 		}
 		a.talks.plot.observe(a, &s.Events[i])
 	}
-	if at := a.Deadline(); invitation.Earliest(at, a.timer) != a.timer {
+	if at := a.Deadline(); mono.Earliest(at, a.timer) != a.timer {
 		a.timer = at
 		w.after(at.Sub(w.now), func() { a.tick(at) })
 	}
 }
 
-func (a *talker) noteReport(r *invitation.Leg) {
+func (a *talker) noteReport(r *protocol.Leg) {
 	for _, p := range a.parts {
 		if p.legID == r.LegID && r.End == nil {
 			p.reported = *r
@@ -109,11 +111,11 @@ func (a *talker) noteReport(r *invitation.Leg) {
 	}
 }
 
-func (a *talker) say(frame *invitation.Talk) {
+func (a *talker) say(frame *protocol.Talk) {
 	if p := a.phone; p.world.trace != nil && frame.Leg != nil {
 		p.world.log("%s/%s reports %s %+v %v", p.User, p.Device, shortID(frame.Leg.ID), *frame.Leg, frame.Leg.End)
 	}
-	a.phone.send(&invitation.Up{Talk: frame})
+	a.phone.send(&protocol.Up{Talk: frame})
 }
 
 // tick handles the timer that was set for the time `at`. A sleeping phone handles its timer when it connects again.
@@ -129,7 +131,7 @@ func (a *talker) tick(at Time) {
 }
 
 // expect shows a frame from the node to the app, before the phone handles it for its invitations.
-func (a *talker) expect(d *invitation.Down) {
+func (a *talker) expect(d *protocol.Down) {
 	if a != nil {
 		a.notice = d.Notice
 	}
@@ -139,7 +141,7 @@ func (a *talker) expect(d *invitation.Down) {
 func (a *talker) knowsGroups() bool { return a != nil && a.kind == modernApp }
 
 // receive handles a frame from the node, after the phone has handled it for its invitations.
-func (a *talker) receive(d *invitation.Down) {
+func (a *talker) receive(d *protocol.Down) {
 	switch {
 	case a == nil:
 	case d.Welcome != nil:
@@ -166,7 +168,7 @@ func (a *talker) receive(d *invitation.Down) {
 }
 
 // noteSettled records a view that settles a leg. v may be nil.
-func (a *talker) noteSettled(v *invitation.LegView) {
+func (a *talker) noteSettled(v *protocol.LegView) {
 	if v == nil || !v.Settled {
 		return
 	}
@@ -188,32 +190,32 @@ func (a *talker) onlineSince() Time { return a.absences[len(a.absences)-1].until
 
 func (a *talker) sessionEnded() {
 	if a != nil {
-		a.overAt = invitation.Earliest(a.overAt, a.talks.world.now)
+		a.overAt = mono.Earliest(a.overAt, a.talks.world.now)
 		a.step(a.SessionEnded)
 	}
 }
 
 func (a *talker) killed() {
 	if a != nil {
-		a.wasKilled, a.overAt = true, invitation.Earliest(a.overAt, a.talks.world.now)
+		a.wasKilled, a.overAt = true, mono.Earliest(a.overAt, a.talks.world.now)
 		a.disconnected()
 	}
 }
 
 // beforeRequest creates the leg for a send, and makes the user busy for an accept. c may be nil.
-func (a *talker) beforeRequest(c *invitation.Call) {
+func (a *talker) beforeRequest(c *protocol.Call) {
 	if a == nil || c == nil {
 		return
 	}
 	switch id := c.About(a.phone.User, a.phone.Device); {
 	case c.Adds != nil && !c.Adds.Open: // an add has no leg of its own
-	case c.Request == invitation.Send && a.part(id) == nil:
+	case c.Request == protocol.Send && a.part(id) == nil:
 		p := a.newPart(id, invitation.Caller, c.Callee)
 		p.line = a.phone.Keyed(c.Key)
 		if c.Adds != nil {
 			p.BeginOpen(c.Group)
 		}
-	case c.Request == invitation.Accept && !a.waits && a.part(id) != nil:
+	case c.Request == protocol.Accept && !a.waits && a.part(id) != nil:
 		a.part(id).busyAt = a.talks.world.now
 		a.step(a.part(id).Accepting)
 	}
@@ -292,7 +294,7 @@ func (p *part) accepted() {
 	}
 	p.answeredAt = a.talks.world.now
 	if !a.waits {
-		p.busyAt = invitation.Earliest(p.busyAt, p.answeredAt)
+		p.busyAt = mono.Earliest(p.busyAt, p.answeredAt)
 	}
 	a.talks.plot.entered(p)
 	a.step(func(s *side.Step) { p.Accepted(s, p.confirmed(), !a.waits) })

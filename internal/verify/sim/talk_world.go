@@ -8,6 +8,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/lease"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -53,9 +54,9 @@ type plot interface {
 	// entered is called when the app of a leg learns that its invitation was accepted.
 	entered(*part)
 	// distort may change a report before the app sends it.
-	distort(*talker, *invitation.Leg)
+	distort(*talker, *protocol.Leg)
 	// receives is called before an app handles a frame.
-	receives(*talker, *invitation.Talk)
+	receives(*talker, *protocol.Talk)
 	// observe is called for each event of an app.
 	observe(*talker, *side.Event)
 	// callEnded and memberEvent are called for each event for the back end.
@@ -89,11 +90,11 @@ type callEvent struct {
 // TalkMutant breaks a rule of calls. Each function may change its argument, and drops it by returning false.
 type TalkMutant struct {
 	Config   func(*legs.Config)
-	Envelope func(*node, *legs.Envelope) bool     // called before an envelope is sent
-	Up       func(*talker, *invitation.Talk) bool // called before a phone sends a frame
-	Down     func(*talker, *invitation.Talk) bool // called before a phone handles a frame
-	Lease    func(*lease.Message)                 // called before a message about a lease is sent
-	SameLeg  bool                                 // an app that is started again has the same leg id
+	Envelope func(*node, *legs.Envelope) bool   // called before an envelope is sent
+	Up       func(*talker, *protocol.Talk) bool // called before a phone sends a frame
+	Down     func(*talker, *protocol.Talk) bool // called before a phone handles a frame
+	Lease    func(*lease.Message)               // called before a message about a lease is sent
+	SameLeg  bool                               // an app that is started again has the same leg id
 }
 
 const (
@@ -216,19 +217,19 @@ func (n *node) Orders(user invitation.User) []legs.Order {
 
 // fromDevice passes a message of a device to its home, and reports whether the home has got it. It prepares an add as
 // package gateway does. It drops an add that has to wait, and the app repeats that add.
-func (n *node) fromDevice(d facts.Device, conn uint64, up *invitation.Up) bool {
+func (n *node) fromDevice(d facts.Device, conn uint64, up *protocol.Up) bool {
 	if up.Call == nil || up.Call.Adds == nil {
 		return n.FromDevice(d, conn, up)
 	}
 	send, why := *up.Call, invitation.NoSuchCall
 	n.AtCalls(d, func(h *legs.Home, s *legs.Step) { send.Adds, why = h.PrepareAdd(s, up.Call) })
 	if why == "" {
-		return n.FromDevice(d, conn, &invitation.Up{Call: &send})
+		return n.FromDevice(d, conn, &protocol.Up{Call: &send})
 	}
 	n.world.log("%v cannot add %s: %s", d, send.Callee, why)
 	if why != invitation.NodeRecovering {
-		answer := &invitation.Answer{Request: invitation.Send, RequestID: send.RequestID, Error: why.CallError()}
-		n.SendToDevice(conn, &invitation.Down{Answer: answer})
+		answer := &protocol.Answer{Request: protocol.Send, RequestID: send.RequestID, Error: why.CallError()}
+		n.SendToDevice(conn, &protocol.Down{Answer: answer})
 	}
 	return false
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -100,13 +101,13 @@ type upArrives struct {
 	at   *node
 	from *handset
 	conn uint64
-	up   *invitation.Up
+	up   *protocol.Up
 }
 
 func (a upArrives) arrive(w *World) {
 	n, d := a.at, a.from.device()
 	if n.ready(a) && n.fromDevice(d, a.conn, a.up) && a.up.Logout && w.mutant.HangUp {
-		w.toDevice(a.conn, &invitation.Down{Ending: &invitation.Ending{End: invitation.EndLoggedOut}})
+		w.toDevice(a.conn, &protocol.Down{Ending: &protocol.Ending{End: invitation.EndLoggedOut}})
 		n.lose(d, a.conn, 0)
 	}
 }
@@ -114,7 +115,7 @@ func (a upArrives) arrive(w *World) {
 type downArrives struct {
 	to   *handset
 	conn uint64
-	down *invitation.Down
+	down *protocol.Down
 }
 
 func (a downArrives) arrive(w *World) {

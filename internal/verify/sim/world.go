@@ -7,11 +7,12 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 )
 
 // Time is a point on the world's clock. The nodes' clocks are offset from the world's clock.
-type Time = invitation.Time
+type Time = mono.Time
 
 // begin is the time at which a world begins.
 const begin = Time(time.Hour)
@@ -34,8 +35,8 @@ type World struct {
 	arrivals    map[pair]Time                   // last arrival between two parties whose messages stay in order
 	registered  map[facts.Device]facts.Register // the latest registration of each device
 
-	members, serving facts.Members                     // buffers of checkMembers
-	scripted         map[uint64]func(*invitation.Down) // handlers for devices that a test controls
+	members, serving facts.Members                   // buffers of checkMembers
+	scripted         map[uint64]func(*protocol.Down) // handlers for devices that a test controls
 
 	single       bool    // a user may be logged in on one device only
 	loss         float64 // rate at which messages between nodes are lost
@@ -118,7 +119,7 @@ func newWorld(seed uint64, nodes int, m Mutant, trace io.Writer) *World {
 func emptyWorld(seed uint64, m Mutant, trace io.Writer) *World {
 	return &World{
 		Rand: rand.New(rand.NewPCG(seed, 11)), now: begin, eventLimit: maxEvents, arrivals: map[pair]Time{},
-		registered: map[facts.Device]facts.Register{}, scripted: map[uint64]func(*invitation.Down){},
+		registered: map[facts.Device]facts.Register{}, scripted: map[uint64]func(*protocol.Down){},
 		mutant: m, trace: trace,
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/verify/stories/judge"
 	frames "github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -146,7 +147,7 @@ func (a *app) reload(Step) {
 	a.facts.Crashed, a.facts.Reloaded = w.now(), true
 	a.person.app = nil
 	w.change(func() { a.stopped, a.vanished = true, true }) // the old page learns nothing more
-	a.sendFrames(frames.ClientFrame{Up: invitation.Up{Logout: true}})
+	a.sendFrames(frames.ClientFrame{Up: protocol.Up{Logout: true}})
 	a.breakWires(anyWire)
 	a.stop()
 	a.person.device = fmt.Sprint("page", len(w.apps))

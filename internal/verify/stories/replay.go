@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	frames "github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -16,7 +17,7 @@ const replayTime = 6500 * time.Millisecond
 
 // keptLeg is a Leg that an app could have sent at an earlier time.
 type keptLeg struct {
-	invitation.Leg
+	protocol.Leg
 	call *call
 }
 
@@ -27,7 +28,7 @@ func (a *app) keepTicket(Step) {
 		return
 	}
 	sent, received := a.lastWire().recorded()
-	var leg *invitation.Leg
+	var leg *protocol.Leg
 	for data := range messages(sent) {
 		f, err := frames.DecodeUp(frames.Binary, data)
 		if talk := f.Up.Talk; err == nil && talk != nil && talk.Leg != nil && talk.Leg.ID == c.ID() {
@@ -52,24 +53,24 @@ func (a *app) keepTicket(Step) {
 
 // replayAdd asks the node to add a user to the call of the kept Leg.
 func (a *app) replayAdd(s Step) {
-	a.replay(s, func(id uint64, add invitation.Add) frames.ClientFrame {
+	a.replay(s, func(id uint64, add protocol.Add) frames.ClientFrame {
 		return frames.ClientFrame{Request: &frames.Request{ID: id, Body: frames.Add{Add: add}}}
 	})
 }
 
 // replaySend pretends that the app had rung a user itself, and brings that invitation back.
 func (a *app) replaySend(s Step) {
-	a.replay(s, func(id uint64, add invitation.Add) frames.ClientFrame {
-		return frames.ClientFrame{Up: invitation.Up{Call: &invitation.Call{
-			Request: invitation.Send, RequestID: id, Key: add.Key, Callee: add.User,
-			Adds: &invitation.Addition{To: add.To}, Resumed: &invitation.Resumed{Local: invitation.LocalIdle},
+	a.replay(s, func(id uint64, add protocol.Add) frames.ClientFrame {
+		return frames.ClientFrame{Up: protocol.Up{Call: &protocol.Call{
+			Request: protocol.Send, RequestID: id, Key: add.Key, Callee: add.User,
+			Adds: &protocol.Addition{To: add.To}, Resumed: &protocol.Resumed{Local: invitation.LocalIdle},
 		}}}
 	})
 }
 
 // replay sends the kept Leg and a frame that rings a user, if all apps have left that call. The SDK knows nothing
 // of the two frames.
-func (a *app) replay(s Step, ring func(request uint64, add invitation.Add) frames.ClientFrame) {
+func (a *app) replay(s Step, ring func(request uint64, add protocol.Add) frames.ClientFrame) {
 	w, kept := a.world, a.person.kept
 	if kept == nil || a.activeCall() != nil || !a.canAct() {
 		return
@@ -81,18 +82,18 @@ func (a *app) replay(s Step, ring func(request uint64, add invitation.Add) frame
 	r.from, r.adds = kept.call, true
 	r.Replayed = true
 	const unusedID = 1 << 40 // the SDK counts its requests from 1
-	add := invitation.Add{To: kept.ID, User: invitation.User(r.Callee), Key: fmt.Sprint("replay", len(w.rings))}
+	add := protocol.Add{To: kept.ID, User: invitation.User(r.Callee), Key: fmt.Sprint("replay", len(w.rings))}
 	a.sendFrames(
-		frames.ClientFrame{Up: invitation.Up{Talk: &invitation.Talk{Leg: &kept.Leg}}},
+		frames.ClientFrame{Up: protocol.Up{Talk: &protocol.Talk{Leg: &kept.Leg}}},
 		ring(unusedID+uint64(len(w.rings)), add),
 	)
 	time.AfterFunc(replayTime, func() { w.post(func() { a.endReplay(kept.Leg) }) })
 }
 
 // endReplay hangs a replayed Leg up. Until then its user is busy, as after any Leg that a device makes up.
-func (a *app) endReplay(leg invitation.Leg) {
+func (a *app) endReplay(leg protocol.Leg) {
 	if reaches, _ := a.reach(); reaches && !a.stopped {
-		leg.End = &invitation.CallEnd{Reason: invitation.CallHungUp, By: leg.Side}
-		a.sendFrames(frames.ClientFrame{Up: invitation.Up{Talk: &invitation.Talk{Leg: &leg}}})
+		leg.End = &protocol.CallEnd{Reason: invitation.CallHungUp, By: leg.Side}
+		a.sendFrames(frames.ClientFrame{Up: protocol.Up{Talk: &protocol.Talk{Leg: &leg}}})
 	}
 }

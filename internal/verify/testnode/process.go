@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -182,7 +183,7 @@ func (l *Line) Break() {
 }
 
 // Receive implements [client.Receiver].
-func (l *Line) Receive(down invitation.Down) {
+func (l *Line) Receive(down protocol.Down) {
 	if !l.silent.Load() {
 		l.receiver.Receive(down)
 	}
@@ -196,7 +197,7 @@ func (l *Line) Lost(err error) {
 }
 
 // Say implements [client.Link].
-func (l *Line) Say(up invitation.Up) error {
+func (l *Line) Say(up protocol.Up) error {
 	if l.silent.Load() {
 		return errBroken
 	}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/device"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -47,8 +48,8 @@ func walkLocal() (walk, error) {
 		if resumed == nil {
 			return s, nil
 		}
-		call := invitation.Call{Request: invitation.Send, RequestID: 1, Key: "key", Callee: "bob", Resumed: resumed}
-		text, err := wire.EncodeUp(nil, wire.JSON, wire.ClientFrame{Up: invitation.Up{Call: &call}})
+		call := protocol.Call{Request: protocol.Send, RequestID: 1, Key: "key", Callee: "bob", Resumed: resumed}
+		text, err := wire.EncodeUp(nil, wire.JSON, wire.ClientFrame{Up: protocol.Up{Call: &call}})
 		if text, err = field(text, err, "send"); err != nil {
 			return s, err
 		}
@@ -62,28 +63,28 @@ func withdraw(m *device.Local) device.Output {
 	if !m.ID().IsZero() {
 		return device.Output{}
 	}
-	return m.Notice(&invitation.Notice{
+	return m.Notice(&protocol.Notice{
 		Side: invitation.Caller, Peer: "bob", Local: invitation.LocalCanceled, Reason: invitation.CallerCanceled,
 		Settled: true,
 	})
 }
 
 // localNotices returns one notice of each kind that the server may send to the caller's device.
-func localNotices() []*invitation.Notice {
-	notices := []*invitation.Notice{
+func localNotices() []*protocol.Notice {
+	notices := []*protocol.Notice{
 		{Local: invitation.LocalSentToRemote},
 		{Local: invitation.LocalSentToRemote, CalleeOffline: true},
 		{Local: invitation.LocalReceivedByRemote},
 	}
 	for _, confirm := range []invitation.Device{"tablet", "watch"} {
 		for _, s := range []invitation.LocalState{invitation.LocalSentToRemote, invitation.LocalReceivedByRemote} {
-			notices = append(notices, &invitation.Notice{Local: s, Confirm: confirm, Response: "yes, by " + string(confirm)})
+			notices = append(notices, &protocol.Notice{Local: s, Confirm: confirm, Response: "yes, by " + string(confirm)})
 		}
 	}
-	notices = append(notices, &invitation.Notice{Local: invitation.LocalReceivedByRemote, Confirm: "tablet"})
+	notices = append(notices, &protocol.Notice{Local: invitation.LocalReceivedByRemote, Confirm: "tablet"})
 	for _, verdict := range []bool{false, true} {
 		for _, settled := range []bool{false, true} {
-			for _, n := range []invitation.Notice{
+			for _, n := range []protocol.Notice{
 				{Local: invitation.LocalAcceptedByRemote},
 				{Local: invitation.LocalAcceptedByRemote, Response: "yes"},
 				{Local: invitation.LocalRefusedByRemote},
@@ -134,14 +135,14 @@ func walkRemote() (walk, error) {
 }
 
 // remoteNotices returns one notice of each kind that the server may send to a callee's device.
-func remoteNotices() []*invitation.Notice {
-	notices := []*invitation.Notice{
+func remoteNotices() []*protocol.Notice {
+	notices := []*protocol.Notice{
 		{Remote: invitation.RemoteIdle},
 		{Remote: invitation.RemoteInvitationReceived},
 		{Remote: invitation.RemoteAcceptSentToLocal},
 	}
 	for _, settled := range []bool{false, true} {
-		for _, n := range []invitation.Notice{
+		for _, n := range []protocol.Notice{
 			{Remote: invitation.RemoteRefused},
 			{Remote: invitation.RemoteAccepted},
 			{Remote: invitation.RemoteCanceled, Reason: invitation.CallerCanceled},
@@ -180,7 +181,7 @@ func rejections[M any](do func(*M, invitation.CallError) device.Output) []step[M
 	return steps
 }
 
-func notice[M any](n *invitation.Notice, do func(*M, *invitation.Notice) device.Output) (step[M], error) {
+func notice[M any](n *protocol.Notice, do func(*M, *protocol.Notice) device.Output) (step[M], error) {
 	view, err := encodeView(n)
 	return step[M]{input{Do: "update", View: view}, without(func(m *M) device.Output { return do(m, n) })}, err
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/ringfleet/ringfleet/internal/core/device"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -101,7 +102,7 @@ func encodeOutput(out device.Output, callError invitation.CallError) ([]byte, er
 	if out.Event != device.NoEvent {
 		o.Event = out.Event.String()
 	}
-	if out.Request != invitation.NoRequest {
+	if out.Request != protocol.NoRequest {
 		o.Request = out.Request.String()
 	}
 	if callError != invitation.OK {
@@ -120,17 +121,17 @@ func encodeWord(w invitation.Word) (json.RawMessage, error) {
 	if w.Kind == invitation.NoWord || w.ID.IsZero() {
 		return nil, nil
 	}
-	text, err := wire.EncodeUp(nil, wire.JSON, wire.ClientFrame{Up: invitation.Up{Word: &w}})
+	text, err := wire.EncodeUp(nil, wire.JSON, wire.ClientFrame{Up: protocol.Up{Word: &w}})
 	return field(text, err, "word")
 }
 
 // encodeView returns the view for n, as a frame has it.
-func encodeView(n *invitation.Notice) (json.RawMessage, error) {
+func encodeView(n *protocol.Notice) (json.RawMessage, error) {
 	name := "local"
 	if n.Side == invitation.Callee {
 		name = "remote"
 	}
-	text, err := wire.EncodeDown(nil, wire.JSON, wire.ServerFrame{Down: invitation.Down{Notice: n}})
+	text, err := wire.EncodeDown(nil, wire.JSON, wire.ServerFrame{Down: protocol.Down{Notice: n}})
 	return field(text, err, name)
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/load/figures"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -42,17 +43,17 @@ type call struct {
 func (c *call) observe(o client.Observation) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if o.Step == client.StepRequested && o.Request == invitation.Send {
+	if o.Step == client.StepRequested && o.Request == protocol.Send {
 		c.history.noteSent(o.At)
 		c.run.took(figures.Sent, o.At.Sub(c.intended))
 	}
 	c.history.observe(o.Side, o)
 	switch {
-	case o.Step == client.StepAnswered && o.Request == invitation.Send && o.Err == nil:
+	case o.Step == client.StepAnswered && o.Request == protocol.Send && o.Err == nil:
 		c.run.took(figures.Taken, o.At.Sub(c.intended))
-	case o.Step == client.StepRequested && o.Request == invitation.Cancel:
+	case o.Step == client.StepRequested && o.Request == protocol.Cancel:
 		c.cancelAt = plannedOr(c.cancelAt, o.At)
-	case o.Step == client.StepRequested && o.Request == invitation.Refuse:
+	case o.Step == client.StepRequested && o.Request == protocol.Refuse:
 		c.answerAt = plannedOr(c.answerAt, o.At)
 	case o.Step == client.StepEvent:
 		c.event(o)
@@ -117,7 +118,7 @@ func (c *call) ended(step string, from, at time.Time) {
 func (c *call) answer(at time.Time, remote *client.RemoteInvitation) {
 	s := c.history.scenario
 	switch s.answer {
-	case invitation.Accept:
+	case protocol.Accept:
 		accept := func() {
 			c.requestAccept(remote)
 		}
@@ -128,7 +129,7 @@ func (c *call) answer(at time.Time, remote *client.RemoteInvitation) {
 		spread := rand.N(raceSpread)
 		c.answerAt = at.Add(spread)
 		time.AfterFunc(spread, accept)
-	case invitation.Refuse:
+	case protocol.Refuse:
 		c.answerAt = c.schedule(at, func() { c.requestRefuse(remote) })
 	default:
 	}

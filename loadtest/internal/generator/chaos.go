@@ -7,6 +7,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/load/judge"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -142,7 +143,7 @@ func (h Held) Deadline() (from, until time.Time) {
 }
 
 // Query asks the node for the invitation's state, on behalf of the caller.
-func (h Held) Query(ctx context.Context) (invitation.Notice, error) {
+func (h Held) Query(ctx context.Context) (protocol.Notice, error) {
 	h.mu.Lock()
 	id := h.history.survival.id
 	h.mu.Unlock()

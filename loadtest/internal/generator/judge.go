@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/core/device"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/load/judge"
 	"github.com/ringfleet/ringfleet/internal/load/judge/observed"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -70,17 +71,17 @@ func (h *history) observe(side invitation.Side, o client.Observation) {
 	case client.StepViolation:
 		h.noteViolation(o.Violation)
 	case client.StepRequested:
-		if o.Request == invitation.Accept {
+		if o.Request == protocol.Accept {
 			h.acceptRequested = o.At
 		}
 	case client.StepAnswered:
 		switch {
 		case o.Err != nil:
-		case o.Request == invitation.Send:
+		case o.Request == protocol.Send:
 			h.sendAnswered = o.At
-		case o.Request == invitation.Accept:
+		case o.Request == protocol.Accept:
 			h.acceptAnswered = o.At
-		case (o.Request == invitation.Refuse || o.Request == invitation.Cancel) && h.endAnswered.IsZero():
+		case (o.Request == protocol.Refuse || o.Request == protocol.Cancel) && h.endAnswered.IsZero():
 			h.endAnswered = o.At
 		}
 	case client.StepEvent:

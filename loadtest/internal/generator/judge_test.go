@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -53,7 +54,7 @@ func watch(s *scenario, events ...client.Observation) *history {
 	h.noteSent(epoch)
 	for _, o := range events {
 		side := invitation.Caller
-		if o.Event >= client.RemoteInvitationReceived || o.Request == invitation.Accept {
+		if o.Event >= client.RemoteInvitationReceived || o.Request == protocol.Accept {
 			side = invitation.Callee
 		}
 		h.observe(side, o)

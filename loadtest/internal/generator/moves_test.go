@@ -15,6 +15,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/load/figures"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -48,7 +49,7 @@ func (d *door) close(told bool) {
 	d.mu.Unlock()
 	for _, r := range rooms {
 		if told {
-			r.Receive(invitation.Down{Ending: &invitation.Ending{End: invitation.EndShutdown, RetryAfter: time.Second}})
+			r.Receive(protocol.Down{Ending: &protocol.Ending{End: invitation.EndShutdown, RetryAfter: time.Second}})
 		} else {
 			r.Lost(errors.New("connection reset"))
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/loadtest/internal/plan"
 )
@@ -56,7 +57,7 @@ func scenarioOf(from *plan.Scenario) (*scenario, error) {
 		name: from.Name, about: from.About, wait: delay{least: from.Least, most: from.Most},
 		timers: invitation.Timers{NoResponse: from.NoResponse, Expire: from.Expire, AcceptWindow: from.AcceptWindow},
 		callee: map[string]calleeKind{"connected": connected, "absent": absent, "late": late}[from.Callee],
-		answer: map[string]invitation.Request{"accept": invitation.Accept, "refuse": invitation.Refuse}[from.Answer],
+		answer: map[string]protocol.Request{"accept": protocol.Accept, "refuse": protocol.Refuse}[from.Answer],
 		cancel: map[string]cancelTime{"never": never, "at-once": atOnce, "ringing": onRinging}[from.Cancel],
 	}
 	if s.about == "" {
@@ -86,13 +87,13 @@ const leastLeft = slack
 func (s *scenario) ends() []invitation.Outcome {
 	var ends []invitation.Outcome
 	switch {
-	case s.cancel != never && s.answer == invitation.Accept:
+	case s.cancel != never && s.answer == protocol.Accept:
 		ends = append(ends, invitation.Accepted, invitation.Canceled)
 	case s.cancel != never:
 		ends = append(ends, invitation.Canceled)
-	case s.answer == invitation.Accept:
+	case s.answer == protocol.Accept:
 		ends = append(ends, invitation.Accepted)
-	case s.answer == invitation.Refuse:
+	case s.answer == protocol.Refuse:
 		ends = append(ends, invitation.Refused)
 	case s.callee == absent:
 		ends = append(ends, invitation.Undelivered)

@@ -9,6 +9,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/sys/files/textfile"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -20,7 +21,7 @@ type scenario struct {
 	weight   int               // in the default mix
 	timers   invitation.Timers // zero fields use the node's defaults
 	callee   calleeKind
-	answer   invitation.Request   // the callee's answer: Accept, Refuse or NoRequest
+	answer   protocol.Request     // the callee's answer: Accept, Refuse or NoRequest
 	group    bool                 // a group invitation goes to two users, who both answer
 	crosses  bool                 // caller and callee call each other at the same moment
 	cancel   cancelTime           // when the caller cancels
@@ -71,11 +72,11 @@ var longDelay = delay{least: time.Second, most: 20 * time.Second}
 var scenarios = []*scenario{
 	{
 		name: "accept", about: "the callee accepts", weight: 50,
-		answer: invitation.Accept, outcomes: []invitation.Outcome{invitation.Accepted},
+		answer: protocol.Accept, outcomes: []invitation.Outcome{invitation.Accepted},
 	},
 	{
 		name: "refuse", about: "the callee refuses", weight: 15,
-		answer: invitation.Refuse, outcomes: []invitation.Outcome{invitation.Refused},
+		answer: protocol.Refuse, outcomes: []invitation.Outcome{invitation.Refused},
 	},
 	{
 		name: "cancel", about: "the caller cancels when it rings", weight: 10,
@@ -87,7 +88,7 @@ var scenarios = []*scenario{
 	},
 	{
 		name: "race", about: "the callee accepts while the caller cancels", weight: 10,
-		answer: invitation.Accept, cancel: onRinging,
+		answer: protocol.Accept, cancel: onRinging,
 		outcomes: []invitation.Outcome{invitation.Accepted, invitation.Canceled},
 	},
 	{
@@ -101,11 +102,11 @@ var scenarios = []*scenario{
 	},
 	{
 		name: "late", about: "the callee logs in after the send, and accepts", weight: 2,
-		callee: late, answer: invitation.Accept, outcomes: []invitation.Outcome{invitation.Accepted},
+		callee: late, answer: protocol.Accept, outcomes: []invitation.Outcome{invitation.Accepted},
 	},
 	{
 		name: "group", about: "the caller calls two users at once, and both accept", group: true,
-		answer: invitation.Accept, outcomes: []invitation.Outcome{invitation.Accepted, invitation.Canceled},
+		answer: protocol.Accept, outcomes: []invitation.Outcome{invitation.Accepted, invitation.Canceled},
 	},
 	{
 		name: "busy", about: "the callee wants no calls",
@@ -117,31 +118,31 @@ var scenarios = []*scenario{
 	},
 	{
 		name: "talk", about: "the callee accepts, both send messages for up to a second, and one hangs up",
-		answer: invitation.Accept, talk: delay{most: time.Second}, outcomes: []invitation.Outcome{invitation.Accepted},
+		answer: protocol.Accept, talk: delay{most: time.Second}, outcomes: []invitation.Outcome{invitation.Accepted},
 	},
 	{
 		name: "long-talk", about: "the callee accepts, both send messages for up to 20 s, and one hangs up",
-		answer: invitation.Accept, talk: longDelay, outcomes: []invitation.Outcome{invitation.Accepted},
+		answer: protocol.Accept, talk: longDelay, outcomes: []invitation.Outcome{invitation.Accepted},
 	},
 	{
 		name: "quiet-talk", about: "a call of 6 minutes, with messages only at its start and its end", quiet: true,
-		answer: invitation.Accept, talk: delay{quietTalk, quietTalk}, outcomes: []invitation.Outcome{invitation.Accepted},
+		answer: protocol.Accept, talk: delay{quietTalk, quietTalk}, outcomes: []invitation.Outcome{invitation.Accepted},
 	},
 	{
 		name: "meet-4", about: "a call grows to 4 users, who send messages for a second and leave", seats: 4,
-		answer: invitation.Accept, talk: delay{most: time.Second}, outcomes: []invitation.Outcome{invitation.Accepted},
+		answer: protocol.Accept, talk: delay{most: time.Second}, outcomes: []invitation.Outcome{invitation.Accepted},
 	},
 	{
 		name: "meet-16", about: "a call grows to 16 users, who send messages for a second and leave", seats: 16,
-		answer: invitation.Accept, talk: delay{most: time.Second}, outcomes: []invitation.Outcome{invitation.Accepted},
+		answer: protocol.Accept, talk: delay{most: time.Second}, outcomes: []invitation.Outcome{invitation.Accepted},
 	},
 	{
 		name: "long-accept", about: "the callee accepts after up to 20 s",
-		answer: invitation.Accept, wait: longDelay, outcomes: []invitation.Outcome{invitation.Accepted},
+		answer: protocol.Accept, wait: longDelay, outcomes: []invitation.Outcome{invitation.Accepted},
 	},
 	{
 		name: "long-refuse", about: "the callee refuses after up to 20 s",
-		answer: invitation.Refuse, wait: longDelay, outcomes: []invitation.Outcome{invitation.Refused},
+		answer: protocol.Refuse, wait: longDelay, outcomes: []invitation.Outcome{invitation.Refused},
 	},
 	{
 		name: "long-cancel", about: "the caller cancels after up to 20 s",

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/load/figures"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -26,20 +27,20 @@ type stalling struct {
 type stalled struct {
 	client.Link
 
-	said chan invitation.Up
+	said chan protocol.Up
 	once sync.Once
 	done chan struct{}
 }
 
 func (s *stalling) Dial(ctx context.Context, login invitation.Login, receiver client.Receiver) (client.Link, error) {
 	link, err := s.door.Dial(ctx, login, receiver)
-	l := &stalled{Link: link, said: make(chan invitation.Up, 4_096), done: make(chan struct{})}
+	l := &stalled{Link: link, said: make(chan protocol.Up, 4_096), done: make(chan struct{})}
 	go l.carry(s)
 	return l, err
 }
 
 // Say implements client.Link.
-func (l *stalled) Say(up invitation.Up) error {
+func (l *stalled) Say(up protocol.Up) error {
 	select {
 	case l.said <- up:
 		return nil

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/load/faults"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -15,7 +16,7 @@ var firstID, secondID = invitation.ID{1}, invitation.ID{2}
 
 // notice makes the observation of a state that a side was told, with the time that remains.
 func notice(at time.Duration, side invitation.Side, ringing bool, remaining time.Duration) client.Observation {
-	n := &invitation.Notice{ID: firstID, Side: side, Remaining: remaining}
+	n := &protocol.Notice{ID: firstID, Side: side, Remaining: remaining}
 	switch {
 	case side == invitation.Callee:
 		n.Remote, n.Content = invitation.RemoteInvitationReceived, "content"
@@ -73,9 +74,9 @@ func TestSurvivalBites(t *testing.T) {
 		return []client.Observation{told(at, client.LocalInvitationFailure), told(at, client.RemoteInvitationFailure)}
 	}
 	kinds := []client.Observation{told(2*s, client.LocalInvitationCanceled), told(2*s, client.RemoteInvitationRefused)}
-	accepts := []client.Observation{{Step: client.StepRequested, Request: invitation.Accept, Side: callee, At: epoch}}
+	accepts := []client.Observation{{Step: client.StepRequested, Request: protocol.Accept, Side: callee, At: epoch}}
 	answered := []client.Observation{
-		accepts[0], {Step: client.StepAnswered, Request: invitation.Accept, Side: callee, At: epoch},
+		accepts[0], {Step: client.StepAnswered, Request: protocol.Accept, Side: callee, At: epoch},
 	}
 	noCaller := func(at time.Duration) []client.Observation {
 		o := told(at, client.RemoteInvitationFailure)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -18,8 +19,8 @@ import (
 type faultyTalk struct {
 	client.Carrier
 
-	up, down  func(t invitation.Talk) *invitation.Talk // return the frame to pass on, or nil; nil: no change
-	staysBusy bool                                     // a user is busy for an hour after the end
+	up, down  func(t protocol.Talk) *protocol.Talk // return the frame to pass on, or nil; nil: no change
+	staysBusy bool                                 // a user is busy for an hour after the end
 }
 
 type faultyLink struct {
@@ -34,19 +35,19 @@ func (f *faultyTalk) Dial(ctx context.Context, login invitation.Login, r client.
 	return faultyLink{Link: link, fault: f}, err
 }
 
-func (l faultyLink) Say(up invitation.Up) error {
+func (l faultyLink) Say(up protocol.Up) error {
 	if up.Talk != nil && l.fault.up != nil {
 		if up.Talk = l.fault.up(*up.Talk); up.Talk == nil {
 			return nil
 		}
 	}
 	if l.fault.staysBusy && up.Talk != nil && up.Talk.Leg != nil && up.Talk.Leg.Answered && up.Talk.Leg.End != nil {
-		_ = l.Link.Say(invitation.Up{Busy: &invitation.Busy{For: time.Hour}}) // the next Say returns the error, too
+		_ = l.Link.Say(protocol.Up{Busy: &invitation.Busy{For: time.Hour}}) // the next Say returns the error, too
 	}
 	return l.Link.Say(up)
 }
 
-func (l faultyLink) Receive(down invitation.Down) {
+func (l faultyLink) Receive(down protocol.Down) {
 	if down.Talk != nil && l.fault.down != nil {
 		if down.Talk = l.fault.down(*down.Talk); down.Talk == nil {
 			return
@@ -65,7 +66,7 @@ func TestTalksAreJudged(t *testing.T) {
 		"quiet":    {mix: "quiet-talk=1,accept=1"},
 		"groups":   {mix: "meet-4=1,meet-16=1"},
 		"a ghost stays": {mix: "meet-4=1", want: "in a call of 3", fault: faultyTalk{
-			down: func(t invitation.Talk) *invitation.Talk {
+			down: func(t protocol.Talk) *protocol.Talk {
 				left := func(m invitation.Member) bool { return m.State == invitation.MemberLeft }
 				if v := t.View; v != nil && v.End == nil && v.Roster != nil && slices.ContainsFunc(v.Roster.Members, left) {
 					return nil
@@ -74,7 +75,7 @@ func TestTalksAreJudged(t *testing.T) {
 			},
 		}},
 		"a message is repeated": {want: `has received "1" as message 2`, fault: faultyTalk{
-			down: func(t invitation.Talk) *invitation.Talk {
+			down: func(t protocol.Talk) *protocol.Talk {
 				if t.Message != nil && t.Message.Seq == 2 {
 					t.Message = new(*t.Message)
 					t.Message.Text = "1"
@@ -83,7 +84,7 @@ func TestTalksAreJudged(t *testing.T) {
 			},
 		}},
 		"a message is lost": {want: "are not acknowledged", fault: faultyTalk{
-			down: func(t invitation.Talk) *invitation.Talk {
+			down: func(t protocol.Talk) *protocol.Talk {
 				if t.Message != nil && t.Message.Seq == 2 {
 					return nil
 				}
@@ -91,7 +92,7 @@ func TestTalksAreJudged(t *testing.T) {
 			},
 		}},
 		"the hang-up is lost": {want: "has no end after the hang-up", fault: faultyTalk{
-			up: func(t invitation.Talk) *invitation.Talk {
+			up: func(t protocol.Talk) *protocol.Talk {
 				if t.Leg != nil && t.Leg.End != nil {
 					return nil
 				}
@@ -99,16 +100,16 @@ func TestTalksAreJudged(t *testing.T) {
 			},
 		}},
 		"the hang-up becomes LOST": {want: "has ended as LOST", fault: faultyTalk{
-			down: func(t invitation.Talk) *invitation.Talk {
+			down: func(t protocol.Talk) *protocol.Talk {
 				if t.View != nil && t.View.End != nil {
 					t.View = new(*t.View)
-					t.View.End = &invitation.CallEnd{Reason: invitation.CallLost, By: invitation.Caller}
+					t.View.End = &protocol.CallEnd{Reason: invitation.CallLost, By: invitation.Caller}
 				}
 				return &t
 			},
 		}},
 		"nobody is busy": {want: "is not busy during the call", fault: faultyTalk{
-			up: func(t invitation.Talk) *invitation.Talk {
+			up: func(t protocol.Talk) *protocol.Talk {
 				if t.Leg != nil {
 					t.Leg = new(*t.Leg)
 					t.Leg.Busy = false
@@ -147,7 +148,7 @@ func (l lateCancels) Dial(ctx context.Context, login invitation.Login, r client.
 	return l.Carrier.Dial(ctx, login, r)
 }
 
-func (l lateCancels) Receive(down invitation.Down) {
+func (l lateCancels) Receive(down protocol.Down) {
 	if down.Notice != nil && down.Notice.Remote == invitation.RemoteCanceled {
 		time.AfterFunc(500*time.Millisecond, func() { l.Receiver.Receive(down) })
 		return

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -22,7 +23,7 @@ type slowReceiver struct{ client.Receiver }
 
 // Receive delays an offer until its send is answered, plus 0 to 3 ms so that one of two crossing offers comes first. It
 // delays a cancel until the other call has ended.
-func (s slowReceiver) Receive(down invitation.Down) {
+func (s slowReceiver) Receive(down protocol.Down) {
 	n := down.Notice
 	if n == nil || n.Side != invitation.Callee {
 		s.Receiver.Receive(down)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -188,7 +189,7 @@ func (o *Observation) appendTo(b []byte) []byte {
 func (r *reader) observation() (o Observation) {
 	o.Connection = Connection{Rank: r.number(), LegID: uint32(r.number()), Epoch: r.number(), Opened: r.number()}
 	o.Revision = Revision{Round: uint32(r.number()), Edits: uint32(r.number())}
-	o.Clock, o.Media = Clock(r.number()), invitation.Media(r.number())
+	o.Clock, o.Media = Clock(r.number()), protocol.Media(r.number())
 	o.End.Cause, o.Statement.Kind = Cause(r.number()), Kind(r.number())
 	bits := r.number()
 	for i, set := range o.switches() {

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 )
 
 const (
@@ -35,7 +35,7 @@ type Record struct {
 	Reported time.Duration
 	// Until is the call's clock at the end of the talk. It is far below 0 if there was no talk.
 	Until time.Duration
-	Media invitation.MediaResult
+	Media protocol.MediaResult
 
 	// Exact is set if somebody has ended the talk on purpose, and two devices were there until then.
 	Exact bool
@@ -180,7 +180,7 @@ func (t timeline) eachPair(subject Key, f func(own, other int)) {
 // reportsAbout returns until when the device says that it had media from another span, and that the two have talked.
 func (s *span) reportsAbout(other *span) (heard, talked time.Duration) {
 	talked = s.until
-	if s.media >= invitation.MediaConnected {
+	if s.media >= protocol.MediaConnected {
 		talked = s.heardUntil
 	}
 	return min(s.heardUntil, other.freedAt), min(talked, other.freedAt) + s.ahead
@@ -214,25 +214,25 @@ func (t timeline) othersAfter(except *span, at time.Duration) (n int) {
 
 // media returns whether the media of a subject has ever connected, according to the apps that report their media. Two
 // apps with media may have had it with each other, so they contradict no third app.
-func (t timeline) media(own *span) invitation.MediaResult {
+func (t timeline) media(own *span) protocol.MediaResult {
 	var connected, never int
 	for i := range t {
 		switch {
-		case t[i].media >= invitation.MediaConnected:
+		case t[i].media >= protocol.MediaConnected:
 			connected++
-		case t[i].media == invitation.MediaConnecting:
+		case t[i].media == protocol.MediaConnecting:
 			never++
 		}
 	}
 	switch {
-	case connected > 1 && own.media == invitation.MediaConnecting:
-		return invitation.MediaResultNever
+	case connected > 1 && own.media == protocol.MediaConnecting:
+		return protocol.MediaResultNever
 	case connected == 1 && never > 0:
-		return invitation.MediaResultOneSided
+		return protocol.MediaResultOneSided
 	case connected > 0:
-		return invitation.MediaResultConnected
+		return protocol.MediaResultConnected
 	case never > 0:
-		return invitation.MediaResultNever
+		return protocol.MediaResultNever
 	}
-	return invitation.MediaResultUnknown
+	return protocol.MediaResultUnknown
 }

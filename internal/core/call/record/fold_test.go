@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/call/record"
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 )
 
 const grace = time.Minute
@@ -113,7 +113,7 @@ func TestTheFoldAgreesWithCountingTicks(t *testing.T) {
 func TestHowFarADeviceIsBelieved(t *testing.T) {
 	type seen = []record.Observation
 	withMedia := func(o record.Observation, until int) record.Observation {
-		o.Media, o.MediaUntil = invitation.MediaStopped, seconds(until)
+		o.Media, o.MediaUntil = protocol.MediaStopped, seconds(until)
 		return o
 	}
 	for name, c := range map[string]struct {

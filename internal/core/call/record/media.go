@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 )
 
 // This file computes the time with media. An observation has only the last state of the media, and a later observation
@@ -117,7 +117,7 @@ func (g *Log) MediaTime(q Question) MediaTime {
 	stay := g.Find(q.Subject)
 	marks := stay.Marks.List
 	if len(marks) == 0 {
-		return MediaTime{Known: own.media == invitation.MediaConnecting}
+		return MediaTime{Known: own.media == protocol.MediaConnecting}
 	}
 	talkUntil := func(at time.Duration) time.Duration { return g.addUp(t, q.Subject, min(at, own.until)).Talk }
 	m := MediaTime{Time: stay.Marks.Summed, Known: true}
@@ -128,7 +128,7 @@ func (g *Log) MediaTime(q Question) MediaTime {
 			continue
 		case i+1 < len(marks):
 			until = stay.Start + marks[i+1].At
-		case own.media == invitation.MediaStopped: // a home of an earlier release has seen the stop, and written no mark
+		case own.media == protocol.MediaStopped: // a home of an earlier release has seen the stop, and written no mark
 			until = own.heardUntil
 		default:
 			m.Connected = true

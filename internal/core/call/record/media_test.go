@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/call/record"
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 )
 
 func mediaOf(g *record.Log, stay record.Key) record.MediaTime {
@@ -23,7 +23,7 @@ func randomMarks(r *rand.Rand) (m record.Marks) {
 }
 
 // talkOf returns a call in which Ann stays for 100 s, and Ben for some time. Her media changes at the given seconds.
-func talkOf(benUntil int, last invitation.Media, changes ...int) *record.Log {
+func talkOf(benUntil int, last protocol.Media, changes ...int) *record.Log {
 	g, o := new(record.Log), seenUntil(100)
 	o.Media = last
 	write(g.Enter(ann), o)
@@ -35,16 +35,16 @@ func talkOf(benUntil int, last invitation.Media, changes ...int) *record.Log {
 }
 
 func TestTheTimeWithMedia(t *testing.T) {
-	const connected, stopped = invitation.MediaConnected, invitation.MediaStopped
+	const connected, stopped = protocol.MediaConnected, protocol.MediaStopped
 	stoppedOnOlderNode := talkOf(100, stopped, 2)
 	stoppedOnOlderNode.Find(ann).Current().Latest().MediaUntil = seconds(30)
 	for name, c := range map[string]struct {
 		log  *record.Log
 		want record.MediaTime
 	}{
-		"no reports":               {talkOf(100, invitation.MediaUnreported), record.MediaTime{}},
+		"no reports":               {talkOf(100, protocol.MediaUnreported), record.MediaTime{}},
 		"only an older node":       {talkOf(100, connected), record.MediaTime{}},
-		"never connected":          {talkOf(100, invitation.MediaConnecting), record.MediaTime{Known: true}},
+		"never connected":          {talkOf(100, protocol.MediaConnecting), record.MediaTime{Known: true}},
 		"a gap":                    {talkOf(100, connected, 2, 30, 50), record.MediaTime{seconds(78), true, true}},
 		"stopped":                  {talkOf(100, stopped, 2, 30, 50, 60), record.MediaTime{seconds(38), true, false}},
 		"alone":                    {talkOf(40, connected, 2, 30, 35), record.MediaTime{seconds(33), true, true}},
@@ -59,7 +59,7 @@ func TestTheTimeWithMedia(t *testing.T) {
 }
 
 func TestOldMarksAreSummedUp(t *testing.T) {
-	g, other := talkOf(100, invitation.MediaStopped), new(record.Log)
+	g, other := talkOf(100, protocol.MediaStopped), new(record.Log)
 	for at := range 100 {
 		g.Find(ann).Marks.Add(seconds(at), at%2 == 0)
 		other.Merge(g.Encode())
@@ -89,7 +89,7 @@ func TestMarksMergeInAnyOrder(t *testing.T) {
 // Earlier releases ignore what follows the last stay, and later releases read this form.
 func TestMarksFollowTheLastStay(t *testing.T) {
 	const marks = "0002d00f01a01f00" + "0000"
-	without, with := talkOf(100, invitation.MediaStopped), talkOf(100, invitation.MediaStopped, 1, 2)
+	without, with := talkOf(100, protocol.MediaStopped), talkOf(100, protocol.MediaStopped, 1, 2)
 	got, want := hex.EncodeToString([]byte(with.Encode())), hex.EncodeToString([]byte(without.Encode()))
 	if got != want+marks {
 		t.Errorf("got %s, want %s and %s", got, want, marks)

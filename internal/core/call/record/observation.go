@@ -5,7 +5,7 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 )
 
 // Observation is what one home has seen of its own device on one connection. Only that home writes it, except for its
@@ -31,8 +31,8 @@ type Observation struct {
 	Ahead time.Duration
 	Clock Clock
 
-	Media      invitation.Media // as the device has last reported it
-	MediaUntil time.Duration    // when the device says that the media has stopped; only valid with MediaStopped
+	Media      protocol.Media // as the device has last reported it
+	MediaUntil time.Duration  // when the device says that the media has stopped; only valid with MediaStopped
 
 	// Unpaired is set while no home has said that the other side of the first invitation has answered. That side uses
 	// invitations only, or has been lost with its node.

@@ -3,7 +3,7 @@ package record
 import (
 	"time"
 
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 )
 
 // Tolerance is the largest difference between two times that still counts as agreement. A record that is not an
@@ -25,7 +25,7 @@ type Presence struct {
 	Until   time.Duration // the end of the user's time in the call, so far
 	Witness Witness
 
-	media      invitation.Media
+	media      protocol.Media
 	mediaUntil time.Duration // only valid with MediaStopped
 	timed      bool          // the clock of Until is agreed
 	sawLoss    bool          // a home has seen the end of the last connection that had signs of life
@@ -67,10 +67,10 @@ func (p *Period) followsEnd(i int) bool {
 // readMedia applies the state of the media. Media that was connected once is never again "never connected".
 func (b *Presence) readMedia(o *Observation) {
 	switch {
-	case o.Media >= invitation.MediaConnected:
+	case o.Media >= protocol.MediaConnected:
 		b.media, b.mediaUntil = o.Media, o.MediaUntil-o.Ahead
-	case b.media == invitation.MediaConnected:
-		b.media, b.mediaUntil = invitation.MediaStopped, b.Until
+	case b.media == protocol.MediaConnected:
+		b.media, b.mediaUntil = protocol.MediaStopped, b.Until
 	default:
 		b.media = max(b.media, o.Media)
 	}
@@ -113,7 +113,7 @@ func (b *Presence) readStatement(o *Observation, grace time.Duration) {
 		b.Witness = Left
 	case GaveUp:
 		// A device notices late that its connection is lost, so its time is used only if nothing better is known.
-		if b.sawLoss || b.media >= invitation.MediaConnected && b.Until > 0 {
+		if b.sawLoss || b.media >= protocol.MediaConnected && b.Until > 0 {
 			stated = b.heardBefore(stated)
 		}
 		b.openEnded = stated < b.Until
@@ -159,7 +159,7 @@ func (b *Presence) hangUp(o *Observation, grace time.Duration) {
 
 // heardBefore returns when the device last had media, if it was in the call until a time; 0: never.
 func (b *Presence) heardBefore(until time.Duration) time.Duration {
-	if b.media == invitation.MediaConnected {
+	if b.media == protocol.MediaConnected {
 		return until
 	}
 	return min(b.mediaUntil, until)

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 )
 
 // This file lays the periods side by side on the call's clock, and adds up where they overlap. Here Ann talks to Ben,
@@ -34,7 +34,7 @@ type span struct {
 	seenAt      time.Duration // when its own home has last seen the device; earliest: not on the last connection
 	ahead       time.Duration // the further time that only its device reports
 
-	media    invitation.Media
+	media    protocol.Media
 	witness  Witness
 	timed    bool // its start and its clock are no guesses
 	deaf     bool // its device has reported that the media stopped before its end
@@ -89,7 +89,7 @@ func newSpan(stay *Stay, period *Period, grace time.Duration) span {
 		wentOn:     o.End.WentOn,
 		openEnded:  b.openEnded,
 	}
-	s.deaf = o.Media == invitation.MediaStopped && s.heardUntil < s.until-Tolerance
+	s.deaf = o.Media == protocol.MediaStopped && s.heardUntil < s.until-Tolerance
 	s.open = o.End.Cause == NotEnded && o.Note.FreedAt == 0
 	s.alive = s.open && o.Open && !o.Note.Missing
 	if o.Live {

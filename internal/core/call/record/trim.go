@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 )
 
 const (
@@ -89,7 +89,7 @@ func (p *Period) trim() {
 		}
 		p.Observations = slices.Delete(p.Observations, oldest, oldest+1)
 	}
-	if o := p.Latest(); o != nil && o.Live && o.Accepted && o.Media >= invitation.MediaConnected {
+	if o := p.Latest(); o != nil && o.Live && o.Accepted && o.Media >= protocol.MediaConnected {
 		p.Observations = slices.Delete(p.Observations, 0, len(p.Observations)-1) // the last one overrides all others
 	}
 }

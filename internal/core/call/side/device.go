@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/internal/sys/ratelimit"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -23,7 +25,7 @@ type Device struct {
 	offlineAt   Time // when online became false; 0 while online, and before the first connection
 
 	frames ratelimit.Bucket
-	stream uint32 // see [invitation.PeerMessage]
+	stream uint32 // see [protocol.PeerMessage]
 	mail   *mail  // nil until there is a text without a call
 }
 
@@ -78,7 +80,7 @@ func (d *Device) SessionEnded(s *Step) {
 }
 
 // Receive handles a frame from the node. The host drops a PeerMessage that its app does not want or has no room for.
-func (d *Device) Receive(s *Step, t *invitation.Talk) {
+func (d *Device) Receive(s *Step, t *protocol.Talk) {
 	switch {
 	case t.View != nil:
 		if l := d.Leg(t.View.ID); l != nil && l.legID == t.View.LegID {
@@ -107,7 +109,7 @@ func (d *Device) Receive(s *Step, t *invitation.Talk) {
 // Send sends a text in a call, which has several legs if it rings a team. It leaves out the legs that are over. If it
 // rejects the text, it has changed nothing.
 func (d *Device) Send(s *Step, text string, legs ...*Leg) Rejection {
-	if !invitation.ValidMessage(text, d.maxMessage) {
+	if !protocol.ValidMessage(text, d.maxMessage) {
 		return Rejection{Cause: invitation.MessageText}
 	}
 	frames := 0
@@ -118,7 +120,7 @@ func (d *Device) Send(s *Step, text string, legs ...*Leg) Rejection {
 		if !l.backlog(&l.texts).Fits(text) {
 			return Rejection{Cause: invitation.MessageBacklog}
 		}
-		frames += invitation.MessageFrames(text) * max(len(l.texts.streams), 1)
+		frames += protocol.MessageFrames(text) * max(len(l.texts.streams), 1)
 	}
 	if wait := d.pace(s.Now, frames); wait > 0 {
 		return Rejection{invitation.MessageRate, wait}
@@ -134,7 +136,7 @@ func (d *Device) Send(s *Step, text string, legs ...*Leg) Rejection {
 
 // Tick does what is due.
 func (d *Device) Tick(s *Step) {
-	if at := invitation.Earliest(d.due, d.timersDue); at != 0 && at <= s.Now {
+	if at := mono.Earliest(d.due, d.timersDue); at != 0 && at <= s.Now {
 		d.eachLeg(s, func(l *Leg) { l.tick(s) })
 	}
 	d.mail.tick(s)
@@ -142,7 +144,7 @@ func (d *Device) Tick(s *Step) {
 
 // Deadline returns when to call Tick; 0: never.
 func (d *Device) Deadline() Time {
-	return invitation.Earliest(invitation.Earliest(d.due, d.timersDue), d.mail.deadline())
+	return mono.Earliest(mono.Earliest(d.due, d.timersDue), d.mail.deadline())
 }
 
 // Waits reports whether a message or a hang-up may wait for an answer.
@@ -152,7 +154,7 @@ func (d *Device) Waits() bool { return d.due != 0 || d.mail.deadline() != 0 }
 // lasts for 1 s at most, and is followed by the event Ended.
 func (d *Device) HangingUp() bool { return d.hangingUp > 0 }
 
-// MaxMessage returns the largest [invitation.MessageSize] of a text.
+// MaxMessage returns the largest [protocol.MessageSize] of a text.
 func (d *Device) MaxMessage() int { return d.maxMessage }
 
 // Unsupported reports whether the node of the last Welcome does not know calls.

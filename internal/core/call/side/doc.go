@@ -6,7 +6,7 @@
 //
 // # The host's duties
 //
-//  1. Tell the Device about its connection: Welcome, Disconnected and SessionEnded. Pass each [invitation.Talk] from
+//  1. Tell the Device about its connection: Welcome, Disconnected and SessionEnded. Pass each [protocol.Talk] from
 //     the node to Receive.
 //  2. Tell each Leg about its invitation: Open when the invitation has an id, Accepting before the request to accept,
 //     Confirmed after the confirm, and one of Accepted and NotAccepted at its end. When the app hangs up, call HangUp,

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -195,8 +196,8 @@ func (l *Leg) dropStream(m *member) {
 	m.texts.restart()
 }
 
-func (g *group) frame() *invitation.LegGroup {
-	r := &invitation.LegGroup{ID: g.id}
+func (g *group) frame() *protocol.LegGroup {
+	r := &protocol.LegGroup{ID: g.id}
 	if g.id.IsZero() {
 		r.Name = g.name
 	}
@@ -214,7 +215,7 @@ func (g *group) frame() *invitation.LegGroup {
 // SendInGroup sends a text to one seated member, or with "" to all whom the app knows. It returns how many members get
 // it. If it rejects the text, it has changed nothing.
 func (l *Leg) SendInGroup(s *Step, text string, to invitation.User) (int, Rejection) {
-	if !invitation.ValidMessage(text, l.device.maxMessage) {
+	if !protocol.ValidMessage(text, l.device.maxMessage) {
 		return 0, Rejection{Cause: invitation.MessageText}
 	}
 	var outboxes []*texts
@@ -231,7 +232,7 @@ func (l *Leg) SendInGroup(s *Step, text string, to invitation.User) (int, Reject
 	if full && len(outboxes) == 0 {
 		return 0, Rejection{Cause: invitation.MessageBacklog}
 	}
-	if wait := l.device.pace(s.Now, invitation.MessageFrames(text)*len(outboxes)); wait > 0 {
+	if wait := l.device.pace(s.Now, protocol.MessageFrames(text)*len(outboxes)); wait > 0 {
 		return 0, Rejection{invitation.MessageRate, wait}
 	}
 	for _, t := range outboxes {

@@ -1,6 +1,9 @@
 package side
 
-import "github.com/ringfleet/ringfleet/invitation"
+import (
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/invitation"
+)
 
 // seat is what a leg keeps so that a new leg can replace it, or because it has replaced another one.
 type seat struct {
@@ -40,7 +43,7 @@ func (l *Leg) JoinResult() (*invitation.OngoingCall, invitation.Cause) {
 }
 
 // receiveAnswer handles a view for a leg that asks to take over a call.
-func (l *Leg) receiveAnswer(s *Step, v *invitation.LegView) {
+func (l *Leg) receiveAnswer(s *Step, v *protocol.LegView) {
 	switch c := v.Joined; {
 	case v.JoinError != "":
 		l.failJoin(s, v.JoinError)
@@ -54,13 +57,13 @@ func (l *Leg) receiveAnswer(s *Step, v *invitation.LegView) {
 }
 
 func (l *Leg) failJoin(s *Step, why invitation.Cause) {
-	l.seat.refusal, l.settled, l.end = why, true, &invitation.CallEnd{Reason: invitation.CallNotAccepted, By: l.side}
+	l.seat.refusal, l.settled, l.end = why, true, &protocol.CallEnd{Reason: invitation.CallNotAccepted, By: l.side}
 	l.endWith(s, ended)
 }
 
 // followPeer notes a leg that has replaced the other side. That leg gets no earlier text, because it would not
 // understand the middle of a negotiation.
-func (l *Leg) followPeer(s *Step, p invitation.PeerLeg) {
+func (l *Leg) followPeer(s *Step, p protocol.PeerLeg) {
 	t := &l.texts
 	if l.stage != talking || !p.Joined || t.find(p.LegID) != nil {
 		return
@@ -80,8 +83,8 @@ func (d *Device) LogOut(s *Step) {
 		case l.stage != talking || !d.online || !d.CanJoin():
 		case l.seat.allowed:
 			r := l.frame(s.Now)
-			r.End = &invitation.CallEnd{Reason: invitation.CallLoggedOut, By: l.side, Talk: r.Talk}
-			s.send(invitation.Talk{Leg: r})
+			r.End = &protocol.CallEnd{Reason: invitation.CallLoggedOut, By: l.side, Talk: r.Talk}
+			s.send(protocol.Talk{Leg: r})
 		case l.media.state >= MediaConnected: // no hang-up will bring the summary of the media
 			l.report(s)
 		}

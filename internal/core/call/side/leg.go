@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -66,7 +68,7 @@ type Leg struct {
 	endedAt    Time
 	// end is the first end that the device has. While the invitation rings, the end is stored but does not take effect,
 	// because a leg ends only after its invitation.
-	end *invitation.CallEnd
+	end *protocol.CallEnd
 
 	ticket  string
 	maxTalk time.Duration // 0: the call has no time limit
@@ -136,7 +138,7 @@ func (l *Leg) Accepted(s *Step, confirmed invitation.Device, busy bool) {
 // NotAccepted handles an invitation that has ended in another way, or whose send was rejected.
 func (l *Leg) NotAccepted(s *Step) {
 	if l.stage == ringing {
-		l.end = &invitation.CallEnd{Reason: invitation.CallNotAccepted, By: l.side}
+		l.end = &protocol.CallEnd{Reason: invitation.CallNotAccepted, By: l.side}
 		l.endWith(s, ended)
 		l.finish(s)
 	}
@@ -148,7 +150,7 @@ func (l *Leg) HangUp(s *Step, text string) {
 	if l.end != nil {
 		return
 	}
-	l.end = &invitation.CallEnd{Reason: invitation.CallHungUp, By: l.side, Text: text, Talk: l.Talk(s.Now)}
+	l.end = &protocol.CallEnd{Reason: invitation.CallHungUp, By: l.side, Text: text, Talk: l.Talk(s.Now)}
 	if l.stage == talking {
 		l.endWith(s, hangingUp)
 		l.finish(s)
@@ -183,11 +185,11 @@ func (l *Leg) report(s *Step) {
 		return
 	}
 	l.reported = true
-	s.send(invitation.Talk{Leg: l.frame(s.Now)})
+	s.send(protocol.Talk{Leg: l.frame(s.Now)})
 }
 
-func (l *Leg) frame(now Time) *invitation.Leg {
-	r := &invitation.Leg{
+func (l *Leg) frame(now Time) *protocol.Leg {
+	r := &protocol.Leg{
 		ID: l.id, LegID: l.legID, Side: l.side, Peer: l.peer, PeerDevice: l.peerDevice, PeerSeen: l.peerSeen,
 		Answered: l.Answered(), Busy: l.busy, Talk: l.Talk(now),
 	}
@@ -204,13 +206,13 @@ func (l *Leg) frame(now Time) *invitation.Leg {
 	r.Joinable, r.Video, r.ChannelID = l.seat.allowed, l.seat.video, l.seat.channelID
 	r.Inputs, r.Inherits = l.media.shownInputs(), l.stage == joining
 	r.Quality = l.media.quality.report(cmp.Or(l.endedAt, now))
-	if r.Media = l.media.state.report(); r.Media == invitation.MediaStopped {
+	if r.Media = l.media.state.report(); r.Media == protocol.MediaStopped {
 		r.MediaUntil = max(l.media.since.Sub(l.answeredAt), 0)
 	}
 	return r
 }
 
-func (l *Leg) receiveView(s *Step, v *invitation.LegView) {
+func (l *Leg) receiveView(s *Step, v *protocol.LegView) {
 	l.settled = l.settled || v.Settled
 	if l.stage == joining {
 		l.receiveAnswer(s, v)
@@ -239,7 +241,7 @@ func (l *Leg) receiveView(s *Step, v *invitation.LegView) {
 }
 
 // receiveTerms applies the parts of a view that the app can show.
-func (l *Leg) receiveTerms(s *Step, v *invitation.LegView) {
+func (l *Leg) receiveTerms(s *Step, v *protocol.LegView) {
 	if v.Ticket != "" {
 		l.ticket = v.Ticket
 	}
@@ -279,7 +281,7 @@ func (l *Leg) sessionEnded(s *Step) {
 	l.settled = true
 	switch l.stage {
 	case ringing, joining, talking:
-		l.end = &invitation.CallEnd{Reason: invitation.CallLoggedOut, By: l.side, Talk: l.Talk(s.Now)}
+		l.end = &protocol.CallEnd{Reason: invitation.CallLoggedOut, By: l.side, Talk: l.Talk(s.Now)}
 		l.endWith(s, ended)
 	case hangingUp:
 		l.tellEnd(s)
@@ -293,8 +295,8 @@ func (l *Leg) tick(s *Step) {
 		l.media.state = MediaFailed
 		s.emit(Event{Kind: Changed, Leg: l})
 	}
-	if at := l.timeIsUpAt(); at != 0 && at <= invitation.Earliest(s.Now, l.stageEndsAt()) {
-		l.end = &invitation.CallEnd{Reason: invitation.CallHungUp, Talk: l.maxTalk, TimeLimit: true}
+	if at := l.timeIsUpAt(); at != 0 && at <= mono.Earliest(s.Now, l.stageEndsAt()) {
+		l.end = &protocol.CallEnd{Reason: invitation.CallHungUp, Talk: l.maxTalk, TimeLimit: true}
 		l.endWith(s, ended)
 	}
 	if at := l.stageEndsAt(); at == 0 || at > s.Now {
@@ -304,7 +306,7 @@ func (l *Leg) tick(s *Step) {
 	case joining:
 		l.failJoin(s, invitation.NoSuchCall)
 	case talking:
-		l.end = &invitation.CallEnd{Reason: invitation.CallLost, By: l.side, Talk: l.Talk(l.lastContact())}
+		l.end = &protocol.CallEnd{Reason: invitation.CallLost, By: l.side, Talk: l.Talk(l.lastContact())}
 		l.endWith(s, ended)
 	case hangingUp:
 		l.tellEnd(s)
@@ -358,9 +360,9 @@ func (l *Leg) finish(s *Step) {
 		l.peerState = state
 		s.emit(Event{Kind: PeerChanged, Leg: l})
 	}
-	l.device.due = invitation.Earliest(l.device.due, l.stageEndsAt())
-	l.eachTexts(func(t *texts) { l.device.due = invitation.Earliest(l.device.due, t.deadline()) })
-	l.device.timersDue = invitation.Earliest(l.device.timersDue, invitation.Earliest(l.timeIsUpAt(), l.mediaFailsAt()))
+	l.device.due = mono.Earliest(l.device.due, l.stageEndsAt())
+	l.eachTexts(func(t *texts) { l.device.due = mono.Earliest(l.device.due, t.deadline()) })
+	l.device.timersDue = mono.Earliest(l.device.timersDue, mono.Earliest(l.timeIsUpAt(), l.mediaFailsAt()))
 }
 
 func (l *Leg) currentPeer() PeerState {
@@ -390,7 +392,7 @@ func (l *Leg) Answered() bool { return l.answeredAt != 0 }
 func (l *Leg) Over() bool { return l.end != nil }
 
 // End returns how the leg has ended; nil before the event Ended. The host must not change it.
-func (l *Leg) End() *invitation.CallEnd {
+func (l *Leg) End() *protocol.CallEnd {
 	if l.stage != ended {
 		return nil
 	}

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -65,12 +67,12 @@ func (d *Device) SendToUser(s *Step, to invitation.User, text string) (uint32, R
 	switch {
 	case !to.Valid():
 		return 0, Rejection{Cause: invitation.MessagePeer}
-	case !invitation.ValidMessage(text, d.maxMessage):
+	case !protocol.ValidMessage(text, d.maxMessage):
 		return 0, Rejection{Cause: invitation.MessageText}
 	case !m.backlog.Fits(text):
 		return 0, Rejection{Cause: invitation.MessageBacklog}
 	}
-	if wait := d.pace(s.Now, invitation.MessageFrames(text)); wait > 0 {
+	if wait := d.pace(s.Now, protocol.MessageFrames(text)); wait > 0 {
 		return 0, Rejection{invitation.MessageRate, wait}
 	}
 	m.seq++
@@ -93,7 +95,7 @@ func (m *mail) startNext(s *Step, to invitation.User) {
 
 func (m *mail) transmit(s *Step, l *letter) {
 	if m.device.online {
-		s.send(invitation.Talk{Peer: &invitation.PeerMessage{
+		s.send(protocol.Talk{Peer: &protocol.PeerMessage{
 			Peer: l.to, Stream: m.device.stream, Seq: l.seq, Text: l.text,
 		}})
 	}
@@ -108,7 +110,7 @@ func (m *mail) underWay(stream, seq uint32) int {
 }
 
 // done gives the text at an index its result, and starts the next one to the same user.
-func (m *mail) done(s *Step, i int, result Result, why *invitation.MessageError) {
+func (m *mail) done(s *Step, i int, result Result, why *protocol.MessageError) {
 	l := m.letters[i]
 	m.letters = slices.Delete(m.letters, i, i+1)
 	m.backlog.Remove(l.text)
@@ -116,7 +118,7 @@ func (m *mail) done(s *Step, i int, result Result, why *invitation.MessageError)
 	m.startNext(s, l.to)
 }
 
-func (m *mail) receiveReceipt(s *Step, r *invitation.PeerReceipt) {
+func (m *mail) receiveReceipt(s *Step, r *protocol.PeerReceipt) {
 	switch i := m.underWay(r.Stream, r.Seq); {
 	case i < 0 || m.letters[i].to != r.Peer:
 	case r.Offline:
@@ -126,7 +128,7 @@ func (m *mail) receiveReceipt(s *Step, r *invitation.PeerReceipt) {
 	}
 }
 
-func (m *mail) receiveError(s *Step, e *invitation.MessageError) {
+func (m *mail) receiveError(s *Step, e *protocol.MessageError) {
 	switch i := m.underWay(e.Stream, e.Seq); {
 	case i < 0:
 	case e.Error == invitation.LimitExceeded || e.Error == invitation.Unavailable:
@@ -136,8 +138,8 @@ func (m *mail) receiveError(s *Step, e *invitation.MessageError) {
 	}
 }
 
-func (m *mail) receive(s *Step, p *invitation.PeerMessage) {
-	s.send(invitation.Talk{Receipt: &invitation.PeerReceipt{Peer: p.Peer, Stream: p.Stream, Seq: p.Seq}})
+func (m *mail) receive(s *Step, p *protocol.PeerMessage) {
+	s.send(protocol.Talk{Receipt: &protocol.PeerReceipt{Peer: p.Peer, Stream: p.Stream, Seq: p.Seq}})
 	from := sender{p.Peer, p.Stream}
 	if p.Seq <= max(m.recent[from], m.older[from]) {
 		return
@@ -179,7 +181,7 @@ func (m *mail) tick(s *Step) {
 
 func (m *mail) deadline() (at Time) {
 	for i := 0; m != nil && i < len(m.letters); i++ {
-		at = invitation.Earliest(at, invitation.Earliest(m.letters[i].giveUpAt, m.letters[i].repeater.at))
+		at = mono.Earliest(at, mono.Earliest(m.letters[i].giveUpAt, m.letters[i].repeater.at))
 	}
 	return at
 }

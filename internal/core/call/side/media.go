@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -22,10 +23,10 @@ const (
 	MediaStopped // it was connected, and is not now
 )
 
-func (m MediaState) report() invitation.Media {
-	return [...]invitation.Media{
-		MediaConnecting: invitation.MediaConnecting, MediaFailed: invitation.MediaConnecting,
-		MediaConnected: invitation.MediaConnected, MediaStopped: invitation.MediaStopped,
+func (m MediaState) report() protocol.Media {
+	return [...]protocol.Media{
+		MediaConnecting: protocol.MediaConnecting, MediaFailed: protocol.MediaConnecting,
+		MediaConnected: protocol.MediaConnected, MediaStopped: protocol.MediaStopped,
 	}[m]
 }
 

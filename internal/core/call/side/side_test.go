@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/call/side"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -45,20 +46,20 @@ func talkingPhone(t *testing.T, as invitation.Side) *phone {
 	return p
 }
 
-func connected(legID uint32, device invitation.Device) invitation.PeerLeg {
-	return invitation.PeerLeg{LegID: legID, Device: device, Connected: true}
+func connected(legID uint32, device invitation.Device) protocol.PeerLeg {
+	return protocol.PeerLeg{LegID: legID, Device: device, Connected: true}
 }
 
-func (p *phone) view(peers ...invitation.PeerLeg) {
-	p.Receive(p.s, &invitation.Talk{View: &invitation.LegView{ID: id, LegID: p.legID, Peers: peers}})
+func (p *phone) view(peers ...protocol.PeerLeg) {
+	p.Receive(p.s, &protocol.Talk{View: &protocol.LegView{ID: id, LegID: p.legID, Peers: peers}})
 }
 
-func (p *phone) viewEnd(end invitation.CallEnd, settled bool) {
-	p.Receive(p.s, &invitation.Talk{View: &invitation.LegView{ID: id, LegID: p.legID, End: &end, Settled: settled}})
+func (p *phone) viewEnd(end protocol.CallEnd, settled bool) {
+	p.Receive(p.s, &protocol.Talk{View: &protocol.LegView{ID: id, LegID: p.legID, End: &end, Settled: settled}})
 }
 
 func (p *phone) message(from, seq, ack uint32, text string) {
-	p.Receive(p.s, &invitation.Talk{Message: &invitation.CallMessage{
+	p.Receive(p.s, &protocol.Talk{Message: &protocol.CallMessage{
 		ID: id, PeerLegID: from, Seq: seq, Ack: ack, Text: text,
 	}})
 }
@@ -102,7 +103,7 @@ func (p *phone) expect(want ...string) {
 	}
 }
 
-func describeFrame(f *invitation.Talk) string {
+func describeFrame(f *protocol.Talk) string {
 	switch {
 	case f.Message != nil && f.Message.Seq == 0:
 		return fmt.Sprintf("ack %d to %d", f.Message.Ack, f.Message.PeerLegID)
@@ -161,7 +162,7 @@ func TestOwnHangUpTakesTheTalkTimeOfTheView(t *testing.T) {
 	if !p.HangingUp() || p.leg.End() != nil {
 		t.Fatal("the device does not wait for the view")
 	}
-	p.viewEnd(invitation.CallEnd{Reason: invitation.CallLost, By: invitation.Callee, Talk: 4 * time.Second}, true)
+	p.viewEnd(protocol.CallEnd{Reason: invitation.CallLost, By: invitation.Callee, Talk: 4 * time.Second}, true)
 	p.expect("ended HUNG_UP by 1 after 4s")
 	p.expectForgotten()
 }
@@ -192,7 +193,7 @@ func TestALegEndsOnlyAfterItsInvitation(t *testing.T) {
 	t.Run("end of a view", func(t *testing.T) {
 		p := newPhone(t, invitation.Callee)
 		p.leg.Accepting(p.s)
-		p.viewEnd(invitation.CallEnd{Reason: invitation.CallHungUp, By: invitation.Caller}, false)
+		p.viewEnd(protocol.CallEnd{Reason: invitation.CallHungUp, By: invitation.Caller}, false)
 		p.expect("leg busy")
 		p.leg.Accepted(p.s, "", true)
 		p.expect("leg answered busy HUNG_UP", "ended HUNG_UP by 1 after 0s")
@@ -256,7 +257,7 @@ func TestTextsAreRepeatedWithGrowingPauses(t *testing.T) {
 		p.wait(1)
 		p.expect("2 y to 9")
 	}
-	p.view(invitation.PeerLeg{LegID: 9, Device: "a"})
+	p.view(protocol.PeerLeg{LegID: 9, Device: "a"})
 	p.wait(time.Minute)
 	p.expect("peer RECONNECTING")
 	p.view(connected(9, "a"))
@@ -348,7 +349,7 @@ func TestALegThatTheNodeLacksIsReportedAgain(t *testing.T) {
 	p.send("x", "y")
 	p.take()
 	for seq := range uint32(2) {
-		p.Receive(p.s, &invitation.Talk{Error: &invitation.MessageError{ID: id, Seq: seq + 1, Error: invitation.NotFound}})
+		p.Receive(p.s, &protocol.Talk{Error: &protocol.MessageError{ID: id, Seq: seq + 1, Error: invitation.NotFound}})
 	}
 	p.expect("leg answered busy with a")
 }
@@ -358,7 +359,7 @@ func TestTextsArriveInOrderAndOnceOverABadNetwork(t *testing.T) {
 	for seed := range uint64(20) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		phones := []*phone{talkingPhone(t, invitation.Caller), talkingPhone(t, invitation.Callee)}
-		var inFlight [2][]*invitation.Talk // by receiver
+		var inFlight [2][]*protocol.Talk // by receiver
 		var received [2]int
 		for round := 0; received != [2]int{count, count}; round++ {
 			if round > 100_000 {
@@ -404,7 +405,7 @@ func TestOneTextWithoutACallIsUnderWayToEachUser(t *testing.T) {
 	}
 	p.expect("1 x to bob", "4 x to carol")
 	receipt := func(from invitation.User, seq uint32, offline bool) {
-		p.Receive(p.s, &invitation.Talk{Receipt: &invitation.PeerReceipt{
+		p.Receive(p.s, &protocol.Talk{Receipt: &protocol.PeerReceipt{
 			Peer: from, Stream: 7, Seq: seq, Offline: offline,
 		}})
 	}
@@ -412,7 +413,7 @@ func TestOneTextWithoutACallIsUnderWayToEachUser(t *testing.T) {
 	receipt("carol", 4, true)
 	receipt("bob", 1, false)
 	p.expect("2 x to bob", "4 offline", "1 delivered")
-	p.Receive(p.s, &invitation.Talk{Error: &invitation.MessageError{Stream: 7, Seq: 2, Error: invitation.Forbidden}})
+	p.Receive(p.s, &protocol.Talk{Error: &protocol.MessageError{Stream: 7, Seq: 2, Error: invitation.Forbidden}})
 	p.expect("3 x to bob", "2 rejected")
 	p.wait(10 * time.Second)
 	p.expect("3 x to bob", "3 x to bob", "3 x to bob", "3 timed out")
@@ -420,9 +421,9 @@ func TestOneTextWithoutACallIsUnderWayToEachUser(t *testing.T) {
 
 func TestARepeatedTextWithoutACallIsHandedOverOnce(t *testing.T) {
 	p := newPhone(t, invitation.Caller)
-	for _, m := range []invitation.PeerMessage{{Stream: 1, Seq: 2}, {Stream: 1, Seq: 2}, {Stream: 2, Seq: 1}} {
+	for _, m := range []protocol.PeerMessage{{Stream: 1, Seq: 2}, {Stream: 1, Seq: 2}, {Stream: 2, Seq: 1}} {
 		m.Peer, m.Text = "bob", "x"
-		p.Receive(p.s, &invitation.Talk{Peer: &m})
+		p.Receive(p.s, &protocol.Talk{Peer: &m})
 	}
 	p.expect("receipt 2 to bob", "receipt 2 to bob", "receipt 1 to bob", "received x", "received x")
 }

@@ -3,17 +3,19 @@ package side
 import (
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // Time is a point on the device's clock. The clock is never at 0, which stands for "never".
-type Time = invitation.Time
+type Time = mono.Time
 
 // Step is the context of one input. The input appends to Frames and Events.
 type Step struct {
 	Now    Time
-	Frames []*invitation.Talk // for the node
-	Events []Event            // for the app
+	Frames []*protocol.Talk // for the node
+	Events []Event          // for the app
 }
 
 // EventKind is the kind of an [Event].
@@ -44,7 +46,7 @@ type Event struct {
 
 	Seq    uint32
 	Result Result
-	Error  *invitation.MessageError // with the result Rejected
+	Error  *protocol.MessageError // with the result Rejected
 }
 
 // Rejection is why a device does not send a text. The zero value means that it does.
@@ -53,6 +55,6 @@ type Rejection struct {
 	RetryAfter time.Duration    // with MessageRate
 }
 
-func (s *Step) send(t invitation.Talk) { s.Frames = append(s.Frames, &t) }
+func (s *Step) send(t protocol.Talk) { s.Frames = append(s.Frames, &t) }
 
 func (s *Step) emit(e Event) { s.Events = append(s.Events, e) }

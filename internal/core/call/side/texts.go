@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -120,7 +122,7 @@ func (l *Leg) transmit(s *Step, t *texts, to *stream, after uint32) {
 		}
 		if seq := to.acked + uint32(i) + 1; seq > after {
 			to.sent, to.ackAt = max(to.sent, seq), 0
-			s.send(invitation.Talk{Message: &invitation.CallMessage{
+			s.send(protocol.Talk{Message: &protocol.CallMessage{
 				ID: l.id, PeerLegID: to.legID, Seq: seq, Ack: to.received, Text: text, Peer: t.peer,
 				AckMayWait: ackMayWait(i, bytes),
 			}})
@@ -142,7 +144,7 @@ func ackMayWait(earlier, bytes int) bool {
 func (l *Leg) acknowledge(s *Step, t *texts, from *stream) {
 	from.ackAt = 0
 	if l.device.online {
-		s.send(invitation.Talk{Message: &invitation.CallMessage{
+		s.send(protocol.Talk{Message: &protocol.CallMessage{
 			ID: l.id, PeerLegID: from.legID, Ack: from.received, Peer: t.peer,
 		}})
 	}
@@ -184,7 +186,7 @@ func (l *Leg) followView(s *Step, t *texts, to *stream, connected, samePaths boo
 }
 
 // receivePeers applies the legs that a view lists.
-func (l *Leg) receivePeers(s *Step, peers []invitation.PeerLeg, samePaths bool) {
+func (l *Leg) receivePeers(s *Step, peers []protocol.PeerLeg, samePaths bool) {
 	t := &l.texts
 	for i := range t.streams {
 		t.streams[i].listed = false
@@ -212,7 +214,7 @@ func (l *Leg) receivePeers(s *Step, peers []invitation.PeerLeg, samePaths bool) 
 }
 
 // streamFor returns the stream for a leg of the other side, which it adds if needed; nil if there is no room.
-func (t *texts) streamFor(p invitation.PeerLeg) *stream {
+func (t *texts) streamFor(p protocol.PeerLeg) *stream {
 	if known := t.find(p.LegID); known != nil {
 		return known
 	}
@@ -236,7 +238,7 @@ func (t *texts) find(legID uint32) *stream {
 
 // receiveMessage handles a text or an acknowledgement. It drops a message from a leg that no view has listed, because
 // that leg's device is not known. The sender repeats the message.
-func (l *Leg) receiveMessage(s *Step, m *invitation.CallMessage) {
+func (l *Leg) receiveMessage(s *Step, m *protocol.CallMessage) {
 	t, user := &l.texts, cmp.Or(m.Peer, l.peer)
 	if sender := l.member(user); sender != nil {
 		t = sender.texts
@@ -294,7 +296,7 @@ func (t *texts) recount() {
 
 // receiveError handles a text that the node has rejected. The text stays in its stream, because a gap would block all
 // later texts.
-func (l *Leg) receiveError(s *Step, e *invitation.MessageError) {
+func (l *Leg) receiveError(s *Step, e *protocol.MessageError) {
 	first := false
 	l.eachTexts(func(t *texts) {
 		for i := range t.streams {
@@ -345,8 +347,8 @@ func (t *texts) connected() bool {
 
 func (t *texts) deadline() (at Time) {
 	for i := range t.streams {
-		at = invitation.Earliest(at, t.streams[i].repeater.at)
-		at = invitation.Earliest(at, t.streams[i].ackAt)
+		at = mono.Earliest(at, t.streams[i].repeater.at)
+		at = mono.Earliest(at, t.streams[i].ackAt)
 	}
 	return at
 }

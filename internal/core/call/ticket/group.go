@@ -6,6 +6,7 @@ import (
 	"math/bits"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -81,7 +82,7 @@ type Detail struct {
 	Inviter invitation.User
 	// Covered has bit i set if may-invite has allowed this user together with Members[i]; see [Group.Cover].
 	Covered   uint64
-	Media     invitation.Media
+	Media     protocol.Media
 	Confirmed bool // the device or the back end has ended the stay at Held
 
 	// With Reported: whether the back end has only an estimate that can still be corrected, and its talk time.
@@ -202,15 +203,15 @@ func (g *Group) Roster(viewer invitation.User) *invitation.Roster {
 }
 
 // Addition returns what an invitation to the call carries.
-func (g *Group) Addition(callee invitation.User) *invitation.Addition {
-	return &invitation.Addition{
+func (g *Group) Addition(callee invitation.User) *protocol.Addition {
+	return &protocol.Addition{
 		Roster: g.Roster(callee),
 		Seats:  string(g.appendObservations(g.appendDetails(g.appendTo(nil)))),
 	}
 }
 
 // LimitStay returns a copy of what an invitation to a group carries, with a limit for the stay of its callee.
-func LimitStay(a *invitation.Addition, callee invitation.User, limit time.Duration) *invitation.Addition {
+func LimitStay(a *protocol.Addition, callee invitation.User, limit time.Duration) *protocol.Addition {
 	g := ParseGroup(a.Seats)
 	if g == nil {
 		return a
@@ -221,7 +222,7 @@ func LimitStay(a *invitation.Addition, callee invitation.User, limit time.Durati
 	return limited
 }
 
-// ParseGroup decodes [invitation.Addition.Seats]. It returns nil if that is malformed.
+// ParseGroup decodes [protocol.Addition.Seats]. It returns nil if that is malformed.
 func ParseGroup(seats string) *Group {
 	r := reader{rest: []byte(seats)}
 	g := r.group()

@@ -1,6 +1,9 @@
 package ticket
 
-import "github.com/ringfleet/ringfleet/invitation"
+import (
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/invitation"
+)
 
 // This file encodes a [Group] for tickets and invitations.
 
@@ -91,7 +94,7 @@ func (r *reader) details(g *Group) {
 			d.Inviter = g.Members[inviter-1].User
 		}
 		d.Covered = r.number()
-		d.Media = invitation.Media(min(r.number(), uint64(invitation.MediaStopped)))
+		d.Media = protocol.Media(min(r.number(), uint64(protocol.MediaStopped)))
 		flags := r.number()
 		d.Confirmed, d.Estimate = flags&1 != 0, flags&2 != 0
 		d.ReportedTalk, d.Since = r.duration(), r.duration()

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -23,7 +24,7 @@ func TestTheLargestGroupFitsIntoATicket(t *testing.T) {
 			Rank: 1 << 63, LegID: 1 << 31, Comebacks: 1 << 31, Held: 1000 * time.Hour, Status: ticket.Seated, Away: true,
 			Detail: ticket.Detail{
 				Talk: long, Since: long, Earlier: ticket.Tally{Until: long, Talk: long, Rough: true}, Vouched: long,
-				MaxStay: long, Inviter: user, Covered: 1<<invitation.MaxRoster - 1, Media: invitation.MediaStopped,
+				MaxStay: long, Inviter: user, Covered: 1<<invitation.MaxRoster - 1, Media: protocol.MediaStopped,
 				Confirmed: true, Estimate: true, ReportedTalk: long,
 			},
 		})

@@ -5,11 +5,12 @@ import (
 	"encoding/hex"
 	"strings"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // RosterOf returns the group call into which an invitation leads, or nil.
-func RosterOf(t *invitation.Terms) *invitation.Roster {
+func RosterOf(t *protocol.Terms) *invitation.Roster {
 	if t.Adds == nil {
 		return nil
 	}
@@ -25,7 +26,7 @@ func (o *Outcome) Members() *[]invitation.Member {
 }
 
 // IsTeam reports whether an invitation belongs to a call to several users that only one of them can take.
-func IsTeam(t *invitation.Terms) bool { return t.Group != "" && !t.Conference && t.Adds == nil }
+func IsTeam(t *protocol.Terms) bool { return t.Group != "" && !t.Conference && t.Adds == nil }
 
 // Others returns how many users of a roster are not the caller. The roster may be nil.
 func Others(r *invitation.Roster, caller invitation.User) (n int) {
@@ -47,7 +48,7 @@ func MemberHash(call invitation.ID, user invitation.User) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// MemberHashes returns [invitation.Event.MemberHashes]: the hashes of some users, with spaces between them.
+// MemberHashes returns [protocol.Event.MemberHashes]: the hashes of some users, with spaces between them.
 func MemberHashes(call invitation.ID, users []invitation.User) string {
 	hashes := make([]string, len(users))
 	for i, user := range users {
@@ -57,7 +58,7 @@ func MemberHashes(call invitation.ID, users []invitation.User) string {
 }
 
 // Transferred returns the first user who waits for the callee of a transfer, or nil for any other invitation.
-func Transferred(t *invitation.Terms) *invitation.Member {
+func Transferred(t *protocol.Terms) *invitation.Member {
 	if !t.Adds.Adder().Transfer {
 		return nil
 	}

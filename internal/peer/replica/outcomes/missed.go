@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -50,13 +51,13 @@ func (o *Outcome) SetMissed(missed bool) {
 func (o *Outcome) talked() bool { return o.Outcome == invitation.Accepted && !o.Missed() }
 
 // MissedView is [Outcome.Missed] for an invitation that has stopped ringing.
-func MissedView(v *invitation.View) bool {
+func MissedView(v *protocol.View) bool {
 	o := Outcome{CalleeDevice: v.Chosen, Reason: v.Reason, Unattended: v.Unattended}
 	return o.Missed()
 }
 
 // MissedEvent is [Outcome.Missed] for an event ended, which may come from a node of any version.
-func MissedEvent(e *invitation.Event) bool {
+func MissedEvent(e *protocol.Event) bool {
 	o := Outcome{CalleeDevice: e.CalleeDevice, Reason: e.Reason, Replied: e.Replied, Unattended: e.Unattended}
 	return o.Missed() && !e.Unsent()
 }
@@ -86,7 +87,7 @@ func (o *Outcome) MissedCall(device invitation.Device) invitation.MissedCall {
 	case o.Attended:
 		c.Reason = invitation.AnsweredElsewhere
 	case !o.Missed():
-		v := invitation.View{Stage: invitation.Ended, Outcome: o.Outcome, Reason: o.Reason, Chosen: o.CalleeDevice}
+		v := protocol.View{Stage: protocol.Ended, Outcome: o.Outcome, Reason: o.Reason, Chosen: o.CalleeDevice}
 		_, _, c.Reason = v.Remote(device)
 	case c.Reason == invitation.NoReason, c.AnsweredElsewhere():
 		c.Reason = invitation.Expired

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/strength"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -25,7 +26,7 @@ type Outcome struct {
 	Code         invitation.LocalError
 	Reason       invitation.Reason
 	Replied      bool // a device had accepted or refused; CalleeDevice is empty if the caller then canceled
-	Unattended   bool // see [invitation.View.Unattended]; also set for the other callees of such a call
+	Unattended   bool // see [protocol.View.Unattended]; also set for the other callees of such a call
 	Attended     bool // a colleague has talked, or the callee has entered the call later; see [Outcome.Revise]
 	Team         bool // see [IsTeam]
 	Video        bool
@@ -54,7 +55,7 @@ func (o *Outcome) For(side invitation.Side) Outcome {
 }
 
 // Of returns the outcome of an invitation for one of its users. A zero sent means that the time is unknown.
-func Of(user invitation.User, v *invitation.View, sent, now time.Time) Outcome {
+func Of(user invitation.User, v *protocol.View, sent, now time.Time) Outcome {
 	o := Outcome{
 		ID: v.Terms.ID, Side: invitation.Callee, Caller: v.Terms.Caller, CallerDevice: v.Terms.CallerDevice(),
 		Callee:       v.Terms.Callee,

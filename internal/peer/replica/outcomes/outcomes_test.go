@@ -6,21 +6,22 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-func ended(caller invitation.User, key string) *invitation.View {
-	return &invitation.View{
-		Terms: &invitation.Terms{
+func ended(caller invitation.User, key string) *protocol.View {
+	return &protocol.View{
+		Terms: &protocol.Terms{
 			ID: invitation.NewID(caller, "d", key), Caller: caller, Device: "d", Callee: "bob", ChannelID: "room",
 		},
-		Stage: invitation.Ended, Outcome: invitation.Refused, Chosen: "desk", Response: "no",
+		Stage: protocol.Ended, Outcome: invitation.Refused, Chosen: "desk", Response: "no",
 	}
 }
 
 // add stores the outcome of an invitation that has just ended, without the time of its send.
-func add(s *outcomes.Store, v *invitation.View) {
+func add(s *outcomes.Store, v *protocol.View) {
 	s.Add(outcomes.Of(v.Terms.Caller, v, time.Time{}, time.Now()))
 }
 
@@ -165,7 +166,7 @@ func TestOutcomesOfOneInstant(t *testing.T) {
 
 func BenchmarkAdd(b *testing.B) {
 	s := outcomes.New(outcomes.Config{})
-	views := make([]*invitation.View, 2*outcomes.DefaultMax)
+	views := make([]*protocol.View, 2*outcomes.DefaultMax)
 	for i := range views {
 		views[i] = ended(invitation.User(fmt.Sprint("user", i%10_000)), fmt.Sprint(i))
 		views[i].Terms.Callee = invitation.User(fmt.Sprint("callee", i%10_000))

@@ -16,18 +16,20 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/home"
 	"github.com/ringfleet/ringfleet/internal/core/lease"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/session"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // Environment is the clock of a node, and carries the node's messages. It must queue each message, because a node
 // handles one input at a time. Messages between two machines of the node must arrive exactly once and in order.
 type Environment interface {
-	Now() invitation.Time
+	Now() mono.Time
 	// SendToNode passes m to [Node.Receive] of the node m.To.Node, which may be this node, or loses it.
 	SendToNode(m *facts.Message)
 	// SendToDevice passes down to the device that has the connection, if it is still open.
-	SendToDevice(conn uint64, down *invitation.Down)
+	SendToDevice(conn uint64, down *protocol.Down)
 	// SendToInvitation passes m to [Node.ToInvitation] of this node.
 	SendToInvitation(m *home.ToInvitation)
 	// SendToHome passes m to [Node.ToHome] of this node.
@@ -44,7 +46,7 @@ type Observer interface {
 	// DirectoryAnswers is called before the directory sends the message out in response to the message in.
 	DirectoryAnswers(in, out *facts.Message)
 	// Expired is called for each [home.Effect] with Expired.
-	Expired(*invitation.View)
+	Expired(*protocol.View)
 	// AskStored is called for each [home.Question]. The answer goes to [Node.ReceiveStored].
 	AskStored(home.Question)
 }
@@ -52,7 +54,7 @@ type Observer interface {
 // Machine is what homes and invitations have in common.
 type Machine interface {
 	Update(*home.Step)
-	Deadline() invitation.Time
+	Deadline() mono.Time
 }
 
 // Actor is a machine on a node.
@@ -62,15 +64,15 @@ type Actor[M Machine, K comparable] struct {
 	Calls   *call.Home // the calls of a home's device; nil: it has none
 	Dropped bool       // the machine is done, and the node has removed it
 	// Timer is reserved for an environment that sets a timer for each machine instead of calling [Node.Tick].
-	Timer invitation.Time
+	Timer mono.Time
 }
 
 // Deadline returns when the actor needs an update, or 0 for never.
-func (a *Actor[M, K]) Deadline() invitation.Time {
+func (a *Actor[M, K]) Deadline() mono.Time {
 	if a.Calls == nil {
 		return a.Machine.Deadline()
 	}
-	return invitation.Earliest(a.Machine.Deadline(), a.Calls.Deadline())
+	return mono.Earliest(a.Machine.Deadline(), a.Calls.Deadline())
 }
 
 // Home is the actor of a home.
@@ -110,7 +112,7 @@ type Node struct {
 }
 
 // NewDirectory returns an empty part of the directory that has started at the given time.
-func NewDirectory(start invitation.Time, config *session.Config, single bool) *directory.Table {
+func NewDirectory(start mono.Time, config *session.Config, single bool) *directory.Table {
 	return directory.New(start, directoryConfig(config, single))
 }
 
@@ -162,7 +164,7 @@ func (n *Node) Disconnect(d facts.Device, conn uint64) {
 }
 
 // FromDevice passes a message of a device to its home, and reports whether the device has a home here.
-func (n *Node) FromDevice(d facts.Device, conn uint64, up *invitation.Up) bool {
+func (n *Node) FromDevice(d facts.Device, conn uint64, up *protocol.Up) bool {
 	if up.Talk != nil {
 		return n.AtCalls(d, func(c *call.Home, s *call.Step) { c.FromDevice(s, conn, up.Talk) })
 	}
@@ -252,25 +254,25 @@ func (n *Node) DropInvitation(id invitation.ID) {
 }
 
 // Deadline returns the earliest deadline of the machines, or 0 if they have none.
-func (n *Node) Deadline() (next invitation.Time) {
+func (n *Node) Deadline() (next mono.Time) {
 	for _, h := range n.Homes {
-		next = invitation.Earliest(next, h.Deadline())
+		next = mono.Earliest(next, h.Deadline())
 	}
 	for _, v := range n.Invitations {
-		next = invitation.Earliest(next, v.Deadline())
+		next = mono.Earliest(next, v.Deadline())
 	}
 	return next
 }
 
 // Tick updates the machines whose deadline is due.
 func (n *Node) Tick() {
-	n.update(func(deadline invitation.Time) bool { return deadline != 0 && deadline <= n.Env.Now() })
+	n.update(func(deadline mono.Time) bool { return deadline != 0 && deadline <= n.Env.Now() })
 }
 
 // Update updates all machines. Call it when View has changed.
-func (n *Node) Update() { n.update(func(invitation.Time) bool { return true }) }
+func (n *Node) Update() { n.update(func(mono.Time) bool { return true }) }
 
-func (n *Node) update(selected func(deadline invitation.Time) bool) {
+func (n *Node) update(selected func(deadline mono.Time) bool) {
 	for _, h := range slices.Clone(n.Homes) {
 		if selected(h.Deadline()) {
 			n.AtHome(h, h.Machine.Update)

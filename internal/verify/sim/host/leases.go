@@ -5,6 +5,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/lease"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -23,9 +24,9 @@ func (n *Node) UseLeases(config lease.Config) {
 }
 
 // StartDirectory sets Directory as [NewDirectory] would, and connects it to the node's leases.
-func (n *Node) StartDirectory(start invitation.Time, single bool) {
+func (n *Node) StartDirectory(start mono.Time, single bool) {
 	config := directoryConfig(n.Config, single)
-	config.RenewedAt = func(grantor facts.Member, term uint32) invitation.Time { return n.Leases.RenewedAt(grantor, term) }
+	config.RenewedAt = func(grantor facts.Member, term uint32) mono.Time { return n.Leases.RenewedAt(grantor, term) }
 	config.NoOrders = func(user invitation.User) bool { return n.CallEnv != nil && len(n.CallEnv.Orders(user)) == 0 }
 	n.Directory = directory.New(start, config)
 }

@@ -10,7 +10,9 @@ import (
 	"slices"
 
 	"github.com/ringfleet/ringfleet/internal/core/device"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/load/judge"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -21,10 +23,10 @@ const Remembered = 32
 type Phone struct {
 	User   invitation.User
 	Device invitation.Device
-	Conn   uint64          // the current connection; 0: none
-	Over   bool            // its session has ended: it does not reconnect by itself
-	Stamp  uint64          // of its login; 0: it never logged in
-	Now    invitation.Time // the time of the next input; if it is unset, times are not tracked
+	Conn   uint64    // the current connection; 0: none
+	Over   bool      // its session has ended: it does not reconnect by itself
+	Stamp  uint64    // of its login; 0: it never logged in
+	Now    mono.Time // the time of the next input; if it is unset, times are not tracked
 
 	logins       uint32 // since the last Welcome
 	requests     uint64
@@ -40,18 +42,18 @@ func New(user invitation.User, name invitation.Device) *Phone {
 
 // pending is a request that the node has not answered yet.
 type pending struct {
-	call invitation.Call
+	call protocol.Call
 	key  string // send: the key of its line
 }
 
 // Line is one invitation on a phone: Local or Remote is set.
 type Line struct {
-	ID    invitation.ID   // zero until the send is answered
-	Key   string          // the caller's send key
-	Send  invitation.Call // the caller's send
-	Until invitation.Time // when its state times out; 0 if unknown
-	Reply string          // what the callee's application responded
-	Lost  bool            // another user of its group has answered
+	ID    invitation.ID // zero until the send is answered
+	Key   string        // the caller's send key
+	Send  protocol.Call // the caller's send
+	Until mono.Time     // when its state times out; 0 if unknown
+	Reply string        // what the callee's application responded
+	Lost  bool          // another user of its group has answered
 	// Overdue is set if the phone has slept for longer than the invitation's no-response time.
 	Overdue bool
 	Local   *device.Local
@@ -59,7 +61,7 @@ type Line struct {
 }
 
 // NewLine returns an outgoing invitation that is not sent yet. The request must have Key and Callee set.
-func NewLine(call invitation.Call) *Line {
+func NewLine(call protocol.Call) *Line {
 	return &Line{Key: call.Key, Send: call, Local: new(device.Local)}
 }
 
@@ -74,23 +76,23 @@ type Event struct {
 type Result struct {
 	ID      invitation.ID
 	Key     string // of a send
-	Request invitation.Request
+	Request protocol.Request
 	Error   invitation.CallError
 }
 
 // Output is what a phone sends and reports after an input.
 type Output struct {
-	Ups     []invitation.Up // messages to send, in order, if it is connected
+	Ups     []protocol.Up // messages to send, in order, if it is connected
 	Events  []Event
 	Results []Result
-	Ending  *invitation.Ending // the server ended the connection: the host drops it
+	Ending  *protocol.Ending // the server ended the connection: the host drops it
 }
 
 // Lines returns the invitations that the phone keeps. The caller must not change them.
 func (p *Phone) Lines() []*Line { return p.lines }
 
 // Awaits reports whether the phone still waits for the node's answer to the given request about invitation id.
-func (p *Phone) Awaits(request invitation.Request, id invitation.ID) bool {
+func (p *Phone) Awaits(request protocol.Request, id invitation.ID) bool {
 	return slices.ContainsFunc(p.calls, func(c pending) bool { return c.call.Request == request && c.call.ID == id })
 }
 
@@ -134,12 +136,12 @@ func (p *Phone) Lose() { p.Conn = 0 }
 
 // Repeat returns the unanswered requests that must be sent again. It leaves out the sends of invitations that have
 // ended, because those sends would make the callee's phones ring again.
-func (p *Phone) Repeat() []invitation.Up {
+func (p *Phone) Repeat() []protocol.Up {
 	p.calls = slices.DeleteFunc(slices.Clone(p.calls), func(c pending) bool {
 		l := p.Keyed(c.key)
-		return c.call.Request == invitation.Send && l != nil && l.Local.State().Terminal()
+		return c.call.Request == protocol.Send && l != nil && l.Local.State().Terminal()
 	})
-	ups := make([]invitation.Up, len(p.calls))
+	ups := make([]protocol.Up, len(p.calls))
 	for i := range p.calls {
 		c := p.resumed(&p.calls[i])
 		ups[i].Call = &c
@@ -168,11 +170,11 @@ func (p *Phone) forget(l *Line, out *Output) {
 // Logout ends the login.
 func (p *Phone) Logout() Output {
 	p.Over = true
-	return Output{Ups: []invitation.Up{{Logout: true}}}
+	return Output{Ups: []protocol.Up{{Logout: true}}}
 }
 
 // Send sends an invitation. The request must have Key and Callee set.
-func (p *Phone) Send(call invitation.Call) (Output, invitation.CallError) {
+func (p *Phone) Send(call protocol.Call) (Output, invitation.CallError) {
 	return p.send(NewLine(call))
 }
 
@@ -210,24 +212,24 @@ func (p *Phone) Refuse(l *Line, response string) (Output, invitation.CallError) 
 	return p.reply(l, out.Request, response), err
 }
 
-func (p *Phone) reply(l *Line, request invitation.Request, response string) Output {
+func (p *Phone) reply(l *Line, request protocol.Request, response string) Output {
 	var o Output
-	if request != invitation.NoRequest {
+	if request != protocol.NoRequest {
 		l.Reply = response
-		p.call(l, invitation.Call{Request: request, Response: response}, &o)
+		p.call(l, protocol.Call{Request: request, Response: response}, &o)
 	}
 	return o
 }
 
-func (p *Phone) call(l *Line, call invitation.Call, o *Output) {
+func (p *Phone) call(l *Line, call protocol.Call, o *Output) {
 	p.requests++
 	call.RequestID, call.ID = p.requests, l.ID
 	p.calls = append(p.calls, pending{call, l.Key})
-	o.Ups = append(o.Ups, invitation.Up{Call: &call})
+	o.Ups = append(o.Ups, protocol.Up{Call: &call})
 }
 
 // Take handles one message from the server.
-func (p *Phone) Take(d *invitation.Down) Output {
+func (p *Phone) Take(d *protocol.Down) Output {
 	var out Output
 	switch {
 	case d.Welcome != nil:
@@ -248,15 +250,15 @@ func (p *Phone) Take(d *invitation.Down) Output {
 	return out
 }
 
-func (p *Phone) receiveAnswer(a *invitation.Answer, out *Output) {
+func (p *Phone) receiveAnswer(a *protocol.Answer, out *Output) {
 	i := p.pendingIndex(a.RequestID)
-	if i < 0 || a.Error == invitation.Unavailable && a.Request != invitation.Send { // it is repeated
+	if i < 0 || a.Error == invitation.Unavailable && a.Request != protocol.Send { // it is repeated
 		return
 	}
 	c := p.calls[i]
 	p.calls = slices.Delete(slices.Clone(p.calls), i, i+1)
 	l := p.Line(c.call.ID, side(c.call.Request))
-	if c.call.Request == invitation.Send {
+	if c.call.Request == protocol.Send {
 		l = p.Keyed(c.key)
 	}
 	out.Results = append(out.Results, Result{a.ID, c.key, a.Request, a.Error})
@@ -276,8 +278,8 @@ func (p *Phone) pendingIndex(requestID uint64) int {
 	return slices.IndexFunc(p.calls, func(c pending) bool { return c.call.RequestID == requestID })
 }
 
-func side(r invitation.Request) invitation.Side {
-	if r == invitation.Send || r == invitation.Cancel {
+func side(r protocol.Request) invitation.Side {
+	if r == protocol.Send || r == protocol.Cancel {
 		return invitation.Caller
 	}
 	return invitation.Callee
@@ -294,7 +296,7 @@ func (p *Phone) rejected(l *Line, err invitation.CallError, out *Output) {
 	}
 }
 
-func (p *Phone) receiveNotice(n *invitation.Notice, out *Output) {
+func (p *Phone) receiveNotice(n *protocol.Notice, out *Output) {
 	l := p.Line(n.ID, n.Side)
 	if l != nil {
 		p.step(l, n, out)
@@ -302,7 +304,7 @@ func (p *Phone) receiveNotice(n *invitation.Notice, out *Output) {
 	}
 	if w, ok := p.finalReport(n.ID, n.Side); ok {
 		if !n.Settled {
-			out.Ups = append(out.Ups, invitation.Up{Word: &w})
+			out.Ups = append(out.Ups, protocol.Up{Word: &w})
 		}
 		return
 	}
@@ -325,7 +327,7 @@ func (p *Phone) finalReport(id invitation.ID, side invitation.Side) (invitation.
 	return invitation.Word{}, false
 }
 
-func (p *Phone) step(l *Line, n *invitation.Notice, out *Output) {
+func (p *Phone) step(l *Line, n *protocol.Notice, out *Output) {
 	l.ID = n.ID
 	var does device.Output
 	current := false
@@ -346,10 +348,10 @@ func (p *Phone) step(l *Line, n *invitation.Notice, out *Output) {
 func (p *Phone) applyOutput(l *Line, m device.Output, out *Output) {
 	if m.Word.Kind != invitation.NoWord {
 		w := m.Word
-		out.Ups = append(out.Ups, invitation.Up{Word: &w})
+		out.Ups = append(out.Ups, protocol.Up{Word: &w})
 	}
-	if m.Request != invitation.NoRequest {
-		p.call(l, invitation.Call{Request: m.Request, Elsewhere: l.Lost}, out)
+	if m.Request != protocol.NoRequest {
+		p.call(l, protocol.Call{Request: m.Request, Elsewhere: l.Lost}, out)
 	}
 	if m.Word.Kind == invitation.WordConfirmed && l.Send.Group != "" && l.Send.Adds == nil {
 		p.cancelOthers(l, out)

@@ -3,13 +3,15 @@ package phone
 import (
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // This file has what a phone does to help a server recover its lost state.
 
 // remaining returns the time until the state times out, or 0 if unknown.
-func (l *Line) remaining(now invitation.Time) time.Duration {
+func (l *Line) remaining(now mono.Time) time.Duration {
 	if l.Until == 0 {
 		return 0
 	}
@@ -17,7 +19,7 @@ func (l *Line) remaining(now invitation.Time) time.Duration {
 }
 
 // report returns the report that the phone sends for an invitation when it resumes or is asked.
-func (l *Line) report(now invitation.Time) invitation.Word {
+func (l *Line) report(now mono.Time) invitation.Word {
 	if l.Local != nil {
 		return l.Local.Report(l.remaining(now))
 	}
@@ -25,12 +27,12 @@ func (l *Line) report(now invitation.Time) invitation.Word {
 }
 
 // resumed returns a request in the form in which it is retried. A retried send includes its state.
-func (p *Phone) resumed(c *pending) invitation.Call {
+func (p *Phone) resumed(c *pending) protocol.Call {
 	call := c.call
-	if l := p.Keyed(c.key); call.Request == invitation.Send && l != nil {
+	if l := p.Keyed(c.key); call.Request == protocol.Send && l != nil {
 		call.Resumed = l.Local.Resumed(l.remaining(p.Now))
 		if l.Overdue && l.Local.State() == invitation.LocalIdle { // without a remaining time, a node would ring again
-			call.Resumed = &invitation.Resumed{Local: invitation.LocalSentToRemote, Remaining: time.Millisecond}
+			call.Resumed = &protocol.Resumed{Local: invitation.LocalSentToRemote, Remaining: time.Millisecond}
 		}
 	}
 	return call
@@ -40,7 +42,7 @@ func (p *Phone) resumed(c *pending) invitation.Call {
 func (p *Phone) sendReports(out *Output) {
 	for _, l := range p.lines {
 		if w := l.report(p.Now); w.Kind != invitation.NoWord && !w.ID.IsZero() {
-			out.Ups = append(out.Ups, invitation.Up{Word: &w})
+			out.Ups = append(out.Ups, protocol.Up{Word: &w})
 		}
 	}
 }
@@ -62,21 +64,21 @@ func (p *Phone) report(id invitation.ID, side invitation.Side, out *Output) {
 		w, known = l.report(p.Now), true
 	}
 	if known {
-		out.Ups = append(out.Ups, invitation.Up{Word: &w})
+		out.Ups = append(out.Ups, protocol.Up{Word: &w})
 	}
 }
 
 // retell reports what the phone knows about an invitation that it sent. If the invitation is live, the phone sends it
 // again.
-func (p *Phone) retell(r *invitation.Retell, out *Output) {
+func (p *Phone) retell(r *protocol.Retell, out *Output) {
 	if r.Side != invitation.Caller {
 		p.report(r.ID, r.Side, out)
 		return
 	}
 	for i := range p.calls {
-		if l := p.Keyed(p.calls[i].key); p.calls[i].call.Request == invitation.Send && l != nil && p.id(l) == r.ID {
+		if l := p.Keyed(p.calls[i].key); p.calls[i].call.Request == protocol.Send && l != nil && p.id(l) == r.ID {
 			call := p.resumed(&p.calls[i])
-			out.Ups = append(out.Ups, invitation.Up{Call: &call})
+			out.Ups = append(out.Ups, protocol.Up{Call: &call})
 			return
 		}
 	}
@@ -88,13 +90,13 @@ func (p *Phone) retell(r *invitation.Retell, out *Output) {
 		p.call(l, call, out)
 	case l != nil:
 		w := l.word()
-		out.Ups = append(out.Ups, invitation.Up{Word: &w})
+		out.Ups = append(out.Ups, protocol.Up{Word: &w})
 	default:
 		w, ok := p.finalReport(r.ID, invitation.Caller)
 		if !ok {
 			w = invitation.Word{ID: r.ID, Side: invitation.Caller, Kind: invitation.WordDone, Local: invitation.LocalFailure}
 		}
-		out.Ups = append(out.Ups, invitation.Up{Word: &w})
+		out.Ups = append(out.Ups, protocol.Up{Word: &w})
 	}
 }
 

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -18,14 +20,14 @@ const auditAfter = 2 * time.Second
 type Scripted struct {
 	*Phone
 
-	auditAt     invitation.Time // 0: never
+	auditAt     mono.Time // 0: never
 	awaitNotice []*Line
-	forgetAt    map[*Line]invitation.Time
+	forgetAt    map[*Line]mono.Time
 }
 
 // NewScripted returns a phone that has never been logged in.
 func NewScripted(user invitation.User, name invitation.Device) *Scripted {
-	return &Scripted{Phone: New(user, name), forgetAt: map[*Line]invitation.Time{}}
+	return &Scripted{Phone: New(user, name), forgetAt: map[*Line]mono.Time{}}
 }
 
 // Restarted returns a new process on the same device. Its request ids continue, so that they are unique in a
@@ -46,7 +48,7 @@ func (p *Scripted) SendLine(l *Line) (Output, invitation.CallError) {
 	}
 	if other := p.Keyed(l.Key); other != nil && other != l {
 		call := l.Send
-		call.Request = invitation.Send
+		call.Request = protocol.Send
 		return p.Request(call), invitation.OK
 	}
 	return p.send(l)
@@ -54,7 +56,7 @@ func (p *Scripted) SendLine(l *Line) (Output, invitation.CallError) {
 
 // Request makes a request without asking the invitation's machine. If the argument has a request id, the request with
 // that id is repeated, even if it was already answered.
-func (p *Scripted) Request(call invitation.Call) Output {
+func (p *Scripted) Request(call protocol.Call) Output {
 	if call.RequestID == 0 {
 		p.requests++
 		call.RequestID = p.requests
@@ -62,7 +64,7 @@ func (p *Scripted) Request(call invitation.Call) Output {
 	if p.pendingIndex(call.RequestID) < 0 {
 		p.calls = append(p.calls, pending{call, call.Key})
 	}
-	return Output{Ups: []invitation.Up{{Call: &call}}}
+	return Output{Ups: []protocol.Up{{Call: &call}}}
 }
 
 // Restore brings back a Line that the phone dropped when its send was rejected, so that a script can repeat that send.
@@ -76,14 +78,14 @@ func (p *Scripted) Restore(l *Line) {
 }
 
 // Take handles a message from the server.
-func (p *Scripted) Take(d *invitation.Down) Output {
+func (p *Scripted) Take(d *protocol.Down) Output {
 	var out Output
 	n := d.Notice
 	switch {
-	case d.Answer != nil && d.Answer.Request == invitation.Query:
+	case d.Answer != nil && d.Answer.Request == protocol.Query:
 		p.receiveQueryAnswer(d.Answer, &out)
 	case n != nil && p.endsUnknownSend(n):
-		out.Ups = []invitation.Up{
+		out.Ups = []protocol.Up{
 			{Word: &invitation.Word{ID: n.ID, Side: invitation.Caller, Kind: invitation.WordDone, Local: n.Local}},
 		}
 	default:
@@ -109,13 +111,13 @@ func (p *Scripted) endSession(out *Output) {
 
 // endsUnknownSend reports whether n has the outcome of an invitation that an earlier process sent and that is not
 // settled yet.
-func (p *Scripted) endsUnknownSend(n *invitation.Notice) bool {
+func (p *Scripted) endsUnknownSend(n *protocol.Notice) bool {
 	_, reported := p.finalReport(n.ID, invitation.Caller)
 	return n.Side == invitation.Caller && n.Local.Terminal() && !n.Settled && !reported &&
-		p.Line(n.ID, invitation.Caller) == nil && !p.Awaits(invitation.Send, invitation.ID{})
+		p.Line(n.ID, invitation.Caller) == nil && !p.Awaits(protocol.Send, invitation.ID{})
 }
 
-func (p *Scripted) receiveQueryAnswer(a *invitation.Answer, out *Output) {
+func (p *Scripted) receiveQueryAnswer(a *protocol.Answer, out *Output) {
 	i := p.pendingIndex(a.RequestID)
 	if i < 0 || a.Error == invitation.Unavailable { // it is repeated
 		return
@@ -135,7 +137,7 @@ func (p *Scripted) receiveQueryAnswer(a *invitation.Answer, out *Output) {
 	}
 }
 
-func (p *Scripted) updateTimers(d *invitation.Down) {
+func (p *Scripted) updateTimers(d *protocol.Down) {
 	if d.Welcome != nil {
 		p.auditAt = p.Now.Add(auditAfter)
 		p.awaitNotice = slices.DeleteFunc(slices.Clone(p.lines), func(l *Line) bool { return l.ID.IsZero() })
@@ -148,20 +150,20 @@ func (p *Scripted) updateTimers(d *invitation.Down) {
 	if len(p.awaitNotice) == 0 {
 		p.auditAt = 0
 	}
-	forgetAt := map[*Line]invitation.Time{}
+	forgetAt := map[*Line]mono.Time{}
 	for _, l := range p.lines {
 		if l.ended() {
-			forgetAt[l] = invitation.Earliest(p.forgetAt[l], p.Now.Add(invitation.DefaultTimers.Linger))
+			forgetAt[l] = mono.Earliest(p.forgetAt[l], p.Now.Add(invitation.DefaultTimers.Linger))
 		}
 	}
 	p.forgetAt = forgetAt
 }
 
 // Deadline returns when Tick is due, 0 for never.
-func (p *Scripted) Deadline() invitation.Time {
+func (p *Scripted) Deadline() mono.Time {
 	next := p.auditAt
 	for _, l := range p.lines {
-		next = invitation.Earliest(next, p.forgetAt[l])
+		next = mono.Earliest(next, p.forgetAt[l])
 	}
 	return next
 }
@@ -179,7 +181,7 @@ func (p *Scripted) Tick() Output {
 	}
 	for _, l := range p.awaitNotice {
 		if !l.ended() {
-			p.call(l, invitation.Call{Request: invitation.Query}, &out)
+			p.call(l, protocol.Call{Request: protocol.Query}, &out)
 		}
 	}
 	p.auditAt, p.awaitNotice = 0, nil

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -18,7 +19,7 @@ func (p *Phone) Wake(gap time.Duration) Output {
 		}
 		l.Overdue = gap >= l.Send.Timers.Or(invitation.DefaultTimers).NoResponse
 		if p.Rings(l) && l.Until != 0 && l.Until <= p.Now {
-			p.step(l, &invitation.Notice{
+			p.step(l, &protocol.Notice{
 				ID: l.ID, Side: invitation.Callee,
 				Remote: invitation.RemoteFailure, Code: uint8(invitation.RemoteExpire), Reason: invitation.Expired,
 			}, &out)
@@ -33,5 +34,5 @@ func (p *Phone) Wake(gap time.Duration) Output {
 // Rings reports whether an invitation is shown, and the user has not answered it. l may be nil.
 func (p *Phone) Rings(l *Line) bool {
 	return l != nil && l.Remote != nil && l.Remote.State() == invitation.RemoteInvitationReceived &&
-		!p.Awaits(invitation.Refuse, l.ID)
+		!p.Awaits(protocol.Refuse, l.ID)
 }

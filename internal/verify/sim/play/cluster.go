@@ -10,7 +10,9 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/session"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/internal/verify/sim/host"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -18,7 +20,7 @@ import (
 // Cluster has one node for each user, with the homes of the user's devices and the invitations that they send. One more
 // node has the whole directory. Create it with [New].
 type Cluster struct {
-	Now invitation.Time
+	Now mono.Time
 
 	config  session.Config
 	carrier Carrier
@@ -31,13 +33,13 @@ type Carrier struct {
 	Inside func(arrive func())
 	// Between delivers a message to another node, or loses it.
 	Between  func(m *facts.Message, arrive func())
-	ToDevice func(conn uint64, down invitation.Down)
+	ToDevice func(conn uint64, down protocol.Down)
 }
 
 var directoryNode = facts.NewMember("/", 1)
 
 // New returns a cluster without users, which has been running for a minute.
-func New(now invitation.Time, config session.Config, carrier Carrier) *Cluster {
+func New(now mono.Time, config session.Config, carrier Carrier) *Cluster {
 	c := &Cluster{Now: now, config: config, carrier: carrier}
 	c.start(directoryNode).Directory = host.NewDirectory(now.Add(-time.Minute), &config, config.Policy == session.Single)
 	return c
@@ -61,7 +63,7 @@ func (c *Cluster) Disconnect(d facts.Device, conn uint64) {
 }
 
 // FromDevice handles a message from a device.
-func (c *Cluster) FromDevice(d facts.Device, conn uint64, up *invitation.Up) {
+func (c *Cluster) FromDevice(d facts.Device, conn uint64, up *protocol.Up) {
 	if n := c.nodeOf(d.User); n != nil {
 		n.FromDevice(d, conn, up)
 	}
@@ -102,9 +104,9 @@ func (c *Cluster) Homes() (all []home.Device) {
 }
 
 // Deadline returns when Tick is due, or 0 for never.
-func (c *Cluster) Deadline() (next invitation.Time) {
+func (c *Cluster) Deadline() (next mono.Time) {
 	for _, n := range c.nodes {
-		next = invitation.Earliest(next, n.Deadline())
+		next = mono.Earliest(next, n.Deadline())
 	}
 	return next
 }
@@ -162,7 +164,7 @@ type node struct {
 	cluster *Cluster
 }
 
-func (n *node) Now() invitation.Time { return n.cluster.Now }
+func (n *node) Now() mono.Time { return n.cluster.Now }
 
 func (n *node) SendToNode(m *facts.Message) {
 	n.cluster.carrier.Between(m, func() {
@@ -172,7 +174,7 @@ func (n *node) SendToNode(m *facts.Message) {
 	})
 }
 
-func (n *node) SendToDevice(conn uint64, down *invitation.Down) {
+func (n *node) SendToDevice(conn uint64, down *protocol.Down) {
 	n.cluster.carrier.ToDevice(conn, *down)
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/load/judge"
 	"github.com/ringfleet/ringfleet/internal/load/judge/observed"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -110,7 +111,7 @@ func (p *phone) awaitAnswer(call *client.Call, d *dialing) {
 
 // observeOutgoing records a step of an invitation that the phone has sent. The phone's mutex is held.
 func (p *phone) observeOutgoing(o client.Observation) {
-	if o.Step == client.StepRequested && o.Request == invitation.Send {
+	if o.Step == client.StepRequested && o.Request == protocol.Send {
 		p.local = o.Local
 		p.sent.Sent()
 	}
@@ -134,7 +135,7 @@ func (d *dialing) observe(o client.Observation) {
 		close(d.rang)
 	case o.Event.Terminal():
 		d.seen.Answer = wait
-	case o.Step == client.StepAnswered && o.Request == invitation.Send:
+	case o.Step == client.StepAnswered && o.Request == protocol.Send:
 		cause := refusalCause(o.Err)
 		if cause == "" {
 			return

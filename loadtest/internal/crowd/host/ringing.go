@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -24,7 +25,7 @@ type ringClock struct{ started, rang time.Time }
 func (p *phone) observeRinging(o client.Observation) {
 	clock, now := p.ringing, time.Now()
 	switch {
-	case o.Step == client.StepRequested && o.Request == invitation.Send:
+	case o.Step == client.StepRequested && o.Request == protocol.Send:
 		clock.started = now
 	case o.Event == client.LocalInvitationReceivedByPeer:
 		clock.rang = now

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/loadtest/internal/crowd/mux"
@@ -137,7 +138,7 @@ func (l *link) receive(payload []byte) {
 }
 
 // Say implements [client.Link].
-func (l *link) Say(up invitation.Up) error { return l.send(mux.Frame, wire.ClientFrame{Up: up}) }
+func (l *link) Say(up protocol.Up) error { return l.send(mux.Frame, wire.ClientFrame{Up: up}) }
 
 // payloads are buffers to encode into.
 var payloads = sync.Pool{New: func() any { return new([]byte) }}

@@ -1,25 +1,12 @@
-package invitation
+package protocol
 
-import "time"
+import (
+	"github.com/ringfleet/ringfleet/invitation"
+	"time"
+)
 
 // This file has the messages between a device and its node about calls. A call begins with an invitation, and continues
 // after the invitation was accepted. See docs/apps/calls.md.
-
-const (
-	// MaxMessage is the largest [MessageSize] of a text that devices send each other.
-	MaxMessage = 32 << 10
-	// MaxEndText is the largest text of a [CallEnd], in bytes.
-	MaxEndText = 256
-	// DefaultCallGrace is how long a call waits for a device that is not connected. A phone notices after 40 s that the
-	// machine of its node has died, so the grace of an invitation would be too short.
-	DefaultCallGrace = time.Minute
-	// MaxAbsence is how long a call whose media is connected waits for a device that is not connected to a node.
-	MaxAbsence = 30 * time.Minute
-	// MaxOngoingCalls is the largest number of calls in a list of [OngoingCall].
-	MaxOngoingCalls = 100
-	// MaxTicket is the largest size of a ticket, in bytes.
-	MaxTicket = 24 << 10
-)
 
 // Talk is a message about a call, or a text for another user. One field is set.
 //
@@ -36,14 +23,14 @@ type Talk struct {
 // Leg is a device's part in the call that belongs to an invitation. The device sends the whole Leg after each change
 // and after each [Welcome], until a [LegView] is settled.
 type Leg struct {
-	ID    ID
-	LegID uint32 // not 0; chosen at random, so that a restarted app has another leg for the same invitation
-	Side  Side   // this device's
-	Peer  User
+	ID    invitation.ID
+	LegID uint32          // not 0; chosen at random, so that a restarted app has another leg for the same invitation
+	Side  invitation.Side // this device's
+	Peer  invitation.User
 	// PeerDevice is the other side's device. For the caller it is the device whose accept the caller has confirmed, and it
 	// is set together with Answered. For the callee it is the device that a LegView has listed. It is "" while the device
 	// is not known.
-	PeerDevice Device
+	PeerDevice invitation.Device
 	PeerSeen   bool          // a LegView has listed PeerDevice
 	Answered   bool          // the invitation has ended as accepted on this device
 	Busy       bool          // new invitations to this user are refused until the leg ends
@@ -58,15 +45,15 @@ type Leg struct {
 	MediaUntil  time.Duration // with MediaStopped: what Talk was when the media stopped
 	Hold        bool          // the user has put the call on hold
 	Joinable    bool          // the app can continue the call when a new leg replaces either side
-	Video       bool          // with Joinable: for [OngoingCall]
-	ChannelID   string        // with Joinable: for [OngoingCall]
+	Video       bool          // with Joinable: for [invitation.OngoingCall]
+	ChannelID   string        // with Joinable: for [invitation.OngoingCall]
 	// Replaces is the leg of the same user from which this leg asks to take over the call. It is 0 again after a
 	// LegView with Joined.
 	Replaces uint32
 	Group    *LegGroup // nil: as far as the device knows, the call has two users
 
-	Inputs  Inputs
-	Quality *Quality // nil: the app has reported nothing
+	Inputs  invitation.Inputs
+	Quality *invitation.Quality // nil: the app has reported nothing
 	// Inherits is set with Replaces if the leg will take the hold and the inputs from [LegView.Joined].
 	Inherits bool
 	// TakesEarlyOffer says that the callee's device takes a [CallMessage.EarlyOffer] while the invitation rings.
@@ -100,46 +87,12 @@ func (r MediaResult) String() string {
 	return name([]string{"unknown", "never", "connected", "one_sided"}, int(r))
 }
 
-// OngoingCall is an answered call of a user that a new leg can take over.
-type OngoingCall struct {
-	ID          ID
-	Side        Side   // this user's
-	LegID       uint32 // the leg of this user that has the call
-	Device      Device // the device of that leg
-	Connected   bool   // false: that leg's app is disconnected, was closed or was restarted
-	Peer        User
-	PeerProfile Profile
-	Video       bool
-	ChannelID   string
-	Talk        time.Duration // the time since the answer
-	Roster      *Roster       // of a group call, without the members who have left
-
-	Hold, Muted, CameraOff bool // as in the last Leg of this user
-}
-
-// CallEndReason is why a call has ended.
-type CallEndReason uint8
-
-// The reasons.
-const (
-	CallHungUp        CallEndReason = 1 // a device, or the back end, has hung up
-	CallLoggedOut     CallEndReason = 2 // the login of a device has ended
-	CallLost          CallEndReason = 3 // a device was not connected for the call grace, or its app was started again
-	CallNotAccepted   CallEndReason = 4 // the invitation has ended without being accepted
-	CallLimitExceeded CallEndReason = 5 // the device has too many legs
-)
-
-// String returns the reason's name.
-func (r CallEndReason) String() string {
-	return name([]string{"NONE", "HUNG_UP", "LOGGED_OUT", "LOST", "NOT_ACCEPTED", "LIMIT_EXCEEDED"}, int(r))
-}
-
 // CallEnd is how a call has ended.
 type CallEnd struct {
-	Reason CallEndReason
-	By     Side          // who has hung up, has logged out or was lost; 0: the back end has hung up
-	Text   string        // for the app on the other side
-	Talk   time.Duration // in which this user and at least one other were in the call
+	Reason invitation.CallEndReason
+	By     invitation.Side // who has hung up, has logged out or was lost; 0: the back end has hung up
+	Text   string          // for the app on the other side
+	Talk   time.Duration   // in which this user and at least one other were in the call
 
 	Moved     bool // with CallHungUp by the own side: the call continues with another leg of this user
 	TimeLimit bool // with CallHungUp by the back end: the call has reached its time limit
@@ -152,7 +105,7 @@ type CallEnd struct {
 // LegView is what the node knows of the other side of a leg. It describes a state, so it may arrive any number of
 // times.
 type LegView struct {
-	ID    ID
+	ID    invitation.ID
 	LegID uint32    // of this device's leg
 	Peers []PeerLeg // a caller has one for each device that rings, until it names one
 	// Unsupported is set if the other side uses invitations only. The call continues until this device ends it.
@@ -164,12 +117,12 @@ type LegView struct {
 	MaxTalk  time.Duration // the call ends when [Leg.Talk] reaches it; 0: no limit
 	Joinable bool          // both sides are joinable
 	// One of these answers a Leg with Replaces.
-	Joined    *OngoingCall
-	JoinError Cause
+	Joined    *invitation.OngoingCall
+	JoinError invitation.Cause
 
-	Roster *Roster // in a group call it replaces Peers; nil: the device keeps its last roster
-	CanAdd bool    // all apps in the call know groups
-	Room   *Room   // nil: the device keeps its last room
+	Roster *invitation.Roster // in a group call it replaces Peers; nil: the device keeps its last roster
+	CanAdd bool               // all apps in the call know groups
+	Room   *invitation.Room   // nil: the device keeps its last room
 
 	// SamePaths says that neither this device nor another one has a new connection since the last view. So this view is
 	// no reason to repeat texts.
@@ -179,21 +132,21 @@ type LegView struct {
 // PeerLeg is a leg of the other side.
 type PeerLeg struct {
 	LegID     uint32
-	Device    Device
+	Device    invitation.Device
 	Connected bool
 	Hold      bool // the other user has put the call on hold
 	Joined    bool // this leg has taken over the call from another leg of its user
-	Inputs    Inputs
+	Inputs    invitation.Inputs
 }
 
 // CallMessage carries a text between two legs, or acknowledges texts. Nodes may drop it.
 type CallMessage struct {
-	ID        ID
+	ID        invitation.ID
 	PeerLegID uint32 // the receiver's leg in a message from a device, the sender's in one to a device
 	Seq       uint32 // the number of Text between these two legs, from 1; 0: the message only acknowledges
 	Ack       uint32 // the sender has received all texts of the other leg up to this number
 	Text      string
-	Peer      User // in a group call: the user of PeerLegID; "": [Leg.Peer]
+	Peer      invitation.User // in a group call: the user of PeerLegID; "": [Leg.Peer]
 
 	// AckMayWait lets the receiver delay its acknowledgement briefly, so that it can cover later texts.
 	AckMayWait bool
@@ -204,15 +157,15 @@ type CallMessage struct {
 
 // PeerMessage carries a text to the connected devices of a user, without a call. Nodes may drop it.
 type PeerMessage struct {
-	Peer   User   // the receiver in a message from a device, the sender in a message to a device
-	Stream uint32 // not 0; chosen at random by each run of the sending app
-	Seq    uint32 // not 0; higher with each new message of the stream
+	Peer   invitation.User // the receiver in a message from a device, the sender in a message to a device
+	Stream uint32          // not 0; chosen at random by each run of the sending app
+	Seq    uint32          // not 0; higher with each new message of the stream
 	Text   string
 }
 
 // PeerReceipt answers a [PeerMessage].
 type PeerReceipt struct {
-	Peer    User // the other user
+	Peer    invitation.User // the other user
 	Stream  uint32
 	Seq     uint32
 	Offline bool // to a device: the user has no connected device, and the message was dropped
@@ -220,15 +173,15 @@ type PeerReceipt struct {
 
 // MessageError says that the node has rejected a [CallMessage] or a [PeerMessage].
 type MessageError struct {
-	ID         ID     // of a CallMessage
-	Stream     uint32 // of a PeerMessage
+	ID         invitation.ID // of a CallMessage
+	Stream     uint32        // of a PeerMessage
 	Seq        uint32
-	Error      CallError
-	RetryAfter time.Duration // with LimitExceeded and Unavailable: when to repeat the message; 0: unknown
-	Refusal    *Refusal      // the exact cause; nil: none beyond Error
+	Error      invitation.CallError
+	RetryAfter time.Duration       // with LimitExceeded and Unavailable: when to repeat the message; 0: unknown
+	Refusal    *invitation.Refusal // the exact cause; nil: none beyond Error
 }
 
-// MessageSize returns the size of a text for [MaxMessage]. The size is the number of bytes, except that a control
+// MessageSize returns the size of a text for [invitation.MaxMessage]. The size is the number of bytes, except that a control
 // character that JSON has to write as \u00XX counts as 6. So the frame of a text has at most twice this size in each
 // encoding.
 func MessageSize(text string) int {
@@ -243,7 +196,7 @@ func MessageSize(text string) int {
 
 // ValidMessage reports whether a text may be sent to a node whose limit of [MessageSize] is limit.
 func ValidMessage(text string, limit int) bool {
-	return ValidText(text, limit) && MessageSize(text) <= limit
+	return invitation.ValidText(text, limit) && MessageSize(text) <= limit
 }
 
 // MessageFrames returns how many frames a text counts as for the frame rate of a connection.

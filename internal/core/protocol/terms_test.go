@@ -1,10 +1,12 @@
-package invitation_test
+package protocol_test
 
 import (
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -74,58 +76,58 @@ func TestTimersOr(t *testing.T) {
 }
 
 func TestTime(t *testing.T) {
-	a := invitation.Time(1000)
+	a := mono.Time(1000)
 	if b := a.Add(time.Second); b != 1_000_001_000 || b.Sub(a) != time.Second || a.Sub(b) != -time.Second {
 		t.Errorf("%d and a second is %d", a, b)
 	}
-	for _, c := range [][3]invitation.Time{{0, 0, 0}, {0, 5, 5}, {5, 0, 5}, {3, 5, 3}, {5, 3, 3}, {4, 4, 4}} {
-		if got := invitation.Earliest(c[0], c[1]); got != c[2] {
+	for _, c := range [][3]mono.Time{{0, 0, 0}, {0, 5, 5}, {5, 0, 5}, {3, 5, 3}, {5, 3, 3}, {4, 4, 4}} {
+		if got := mono.Earliest(c[0], c[1]); got != c[2] {
 			t.Errorf("the earliest of %d and %d is %d", c[0], c[1], got)
 		}
 	}
 }
 
 func TestTermsCheck(t *testing.T) {
-	good := invitation.Terms{Caller: "alice", Callee: "bob", Content: "hello", ChannelID: "room"}
+	good := protocol.Terms{Caller: "alice", Callee: "bob", Content: "hello", ChannelID: "room"}
 	for name, c := range map[string]struct {
-		change func(*invitation.Terms)
+		change func(*protocol.Terms)
 		want   invitation.CallError
 	}{
-		"as it is":         {func(*invitation.Terms) {}, invitation.OK},
-		"nothing optional": {func(x *invitation.Terms) { x.Content, x.ChannelID = "", "" }, invitation.OK},
-		"no callee":        {func(x *invitation.Terms) { x.Callee = "" }, invitation.InvalidArgument},
-		"bad callee":       {func(x *invitation.Terms) { x.Callee = "bo\nb" }, invitation.InvalidArgument},
-		"callee of 255": {func(x *invitation.Terms) {
+		"as it is":         {func(*protocol.Terms) {}, invitation.OK},
+		"nothing optional": {func(x *protocol.Terms) { x.Content, x.ChannelID = "", "" }, invitation.OK},
+		"no callee":        {func(x *protocol.Terms) { x.Callee = "" }, invitation.InvalidArgument},
+		"bad callee":       {func(x *protocol.Terms) { x.Callee = "bo\nb" }, invitation.InvalidArgument},
+		"callee of 255": {func(x *protocol.Terms) {
 			x.Callee = invitation.User(strings.Repeat("b", 255))
 		}, invitation.OK},
-		"callee of 256": {func(x *invitation.Terms) {
+		"callee of 256": {func(x *protocol.Terms) {
 			x.Callee = invitation.User(strings.Repeat("b", 256))
 		}, invitation.InvalidArgument},
-		"oneself":          {func(x *invitation.Terms) { x.Callee = x.Caller }, invitation.InvalidArgument},
-		"content of 8,192": {func(x *invitation.Terms) { x.Content = strings.Repeat("c", 8192) }, invitation.OK},
-		"content of 8,193": {func(x *invitation.Terms) {
+		"oneself":          {func(x *protocol.Terms) { x.Callee = x.Caller }, invitation.InvalidArgument},
+		"content of 8,192": {func(x *protocol.Terms) { x.Content = strings.Repeat("c", 8192) }, invitation.OK},
+		"content of 8,193": {func(x *protocol.Terms) {
 			x.Content = strings.Repeat("c", 8193)
 		}, invitation.InvalidArgument},
-		"8,192 bytes of é": {func(x *invitation.Terms) { x.Content = strings.Repeat("é", 4096) }, invitation.OK},
-		"8,194 bytes of é": {func(x *invitation.Terms) {
+		"8,192 bytes of é": {func(x *protocol.Terms) { x.Content = strings.Repeat("é", 4096) }, invitation.OK},
+		"8,194 bytes of é": {func(x *protocol.Terms) {
 			x.Content = strings.Repeat("é", 4097)
 		}, invitation.InvalidArgument},
-		"content not UTF-8":   {func(x *invitation.Terms) { x.Content = "a\xffb" }, invitation.InvalidArgument},
-		"content cut":         {func(x *invitation.Terms) { x.Content = "a\xc3" }, invitation.InvalidArgument},
-		"content with a zero": {func(x *invitation.Terms) { x.Content = "a\x00b" }, invitation.InvalidArgument},
-		"channel with a zero": {func(x *invitation.Terms) { x.ChannelID = "room\x00" }, invitation.InvalidArgument},
-		"surrogate":           {func(x *invitation.Terms) { x.Content = "\xed\xa0\x80" }, invitation.InvalidArgument},
-		"channel of 64":       {func(x *invitation.Terms) { x.ChannelID = strings.Repeat("c", 64) }, invitation.OK},
-		"channel of 65": {func(x *invitation.Terms) {
+		"content not UTF-8":   {func(x *protocol.Terms) { x.Content = "a\xffb" }, invitation.InvalidArgument},
+		"content cut":         {func(x *protocol.Terms) { x.Content = "a\xc3" }, invitation.InvalidArgument},
+		"content with a zero": {func(x *protocol.Terms) { x.Content = "a\x00b" }, invitation.InvalidArgument},
+		"channel with a zero": {func(x *protocol.Terms) { x.ChannelID = "room\x00" }, invitation.InvalidArgument},
+		"surrogate":           {func(x *protocol.Terms) { x.Content = "\xed\xa0\x80" }, invitation.InvalidArgument},
+		"channel of 64":       {func(x *protocol.Terms) { x.ChannelID = strings.Repeat("c", 64) }, invitation.OK},
+		"channel of 65": {func(x *protocol.Terms) {
 			x.ChannelID = strings.Repeat("c", 65)
 		}, invitation.InvalidArgument},
-		"channel not UTF-8":     {func(x *invitation.Terms) { x.ChannelID = "\x80" }, invitation.InvalidArgument},
-		"channel in any script": {func(x *invitation.Terms) { x.ChannelID = "会议室" }, invitation.OK},
-		"timers in bounds":      {func(x *invitation.Terms) { x.Timers.Expire = time.Second }, invitation.OK},
-		"a timer too short": {func(x *invitation.Terms) {
+		"channel not UTF-8":     {func(x *protocol.Terms) { x.ChannelID = "\x80" }, invitation.InvalidArgument},
+		"channel in any script": {func(x *protocol.Terms) { x.ChannelID = "会议室" }, invitation.OK},
+		"timers in bounds":      {func(x *protocol.Terms) { x.Timers.Expire = time.Second }, invitation.OK},
+		"a timer too short": {func(x *protocol.Terms) {
 			x.Timers.Grace = time.Millisecond
 		}, invitation.InvalidArgument},
-		"a timer too long": {func(x *invitation.Terms) { x.Timers.Linger = time.Hour }, invitation.InvalidArgument},
+		"a timer too long": {func(x *protocol.Terms) { x.Timers.Linger = time.Hour }, invitation.InvalidArgument},
 	} {
 		terms := good
 		c.change(&terms)

@@ -1,9 +1,11 @@
-package invitation_test
+package protocol_test
 
 import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -94,12 +96,12 @@ func canceledBy(reason invitation.Reason) (row struct {
 	return row
 }
 
-func localOf(v *invitation.View) told {
+func localOf(v *protocol.View) told {
 	state, code, reason := v.Local()
 	return told{state.String(), uint8(code), reason}
 }
 
-func remoteOf(v *invitation.View, device invitation.Device) told {
+func remoteOf(v *protocol.View, device invitation.Device) told {
 	state, code, reason := v.Remote(device)
 	return told{state.String(), uint8(code), reason}
 }
@@ -108,7 +110,7 @@ func TestOutcomes(t *testing.T) {
 	seen := map[invitation.Outcome]bool{}
 	for _, row := range outcomes {
 		seen[row.outcome] = true
-		v := &invitation.View{Terms: &invitation.Terms{}, Stage: invitation.Ended, Outcome: row.outcome, Reason: row.reason}
+		v := &protocol.View{Terms: &protocol.Terms{}, Stage: protocol.Ended, Outcome: row.outcome, Reason: row.reason}
 		if got := localOf(v); got != row.local {
 			t.Errorf("%s %s: the caller gets %v, want %v", row.outcome, row.reason, got, row.local)
 		}
@@ -142,14 +144,14 @@ func TestOutcomes(t *testing.T) {
 // TestLiveStages checks the states of both sides before the end.
 func TestLiveStages(t *testing.T) {
 	elsewhere := told{"CANCELED", 0, invitation.AnsweredElsewhere}
-	for stage, want := range map[invitation.Stage][3]told{
-		invitation.Offering:  {{state: "SENT_TO_REMOTE"}, {state: "INVITATION_RECEIVED"}, {state: "INVITATION_RECEIVED"}},
-		invitation.Ringing:   {{state: "RECEIVED_BY_REMOTE"}, {state: "INVITATION_RECEIVED"}, {state: "INVITATION_RECEIVED"}},
-		invitation.Accepting: {{state: "RECEIVED_BY_REMOTE"}, {state: "ACCEPT_SENT_TO_LOCAL"}, elsewhere},
-		invitation.Confirmed: {{state: "RECEIVED_BY_REMOTE"}, {state: "ACCEPTED"}, elsewhere},
+	for stage, want := range map[protocol.Stage][3]told{
+		protocol.Offering:  {{state: "SENT_TO_REMOTE"}, {state: "INVITATION_RECEIVED"}, {state: "INVITATION_RECEIVED"}},
+		protocol.Ringing:   {{state: "RECEIVED_BY_REMOTE"}, {state: "INVITATION_RECEIVED"}, {state: "INVITATION_RECEIVED"}},
+		protocol.Accepting: {{state: "RECEIVED_BY_REMOTE"}, {state: "ACCEPT_SENT_TO_LOCAL"}, elsewhere},
+		protocol.Confirmed: {{state: "RECEIVED_BY_REMOTE"}, {state: "ACCEPTED"}, elsewhere},
 	} {
-		v := &invitation.View{Terms: &invitation.Terms{}, Stage: stage}
-		if stage >= invitation.Accepting {
+		v := &protocol.View{Terms: &protocol.Terms{}, Stage: stage}
+		if stage >= protocol.Accepting {
 			v.Chosen = "phone"
 		}
 		if got := [3]told{localOf(v), remoteOf(v, "phone"), remoteOf(v, "tablet")}; got != want {
@@ -160,49 +162,49 @@ func TestLiveStages(t *testing.T) {
 
 // TestNotices checks the fields of a notice other than the state.
 func TestNotices(t *testing.T) {
-	terms := &invitation.Terms{
+	terms := &protocol.Terms{
 		ID: invitation.ID{1}, Caller: "alice", Device: "pad", Callee: "bob", Content: "text", ChannelID: "room",
 		Timers: invitation.DefaultTimers,
 	}
-	now := invitation.Time(100 * time.Second)
-	v := &invitation.View{
-		Terms: terms, Stage: invitation.Accepting, Chosen: "phone", Response: "yes", Deadline: now.Add(7 * time.Second),
+	now := mono.Time(100 * time.Second)
+	v := &protocol.View{
+		Terms: terms, Stage: protocol.Accepting, Chosen: "phone", Response: "yes", Deadline: now.Add(7 * time.Second),
 	}
-	want := invitation.Notice{
+	want := protocol.Notice{
 		ID: terms.ID, Side: invitation.Caller, Peer: "bob", Response: "yes", Local: invitation.LocalReceivedByRemote,
 		Confirm: "phone", Remaining: 7 * time.Second,
 	}
 	if got := v.Notice(invitation.Caller, "pad", now); got != want {
 		t.Errorf("the caller gets %+v", got)
 	}
-	want = invitation.Notice{
+	want = protocol.Notice{
 		ID: terms.ID, Side: invitation.Callee, Peer: "alice", Content: "text", ChannelID: "room", Response: "yes",
 		Remote: invitation.RemoteAcceptSentToLocal, Remaining: 7 * time.Second,
 	}
 	if got := v.Notice(invitation.Callee, "phone", now); got != want {
 		t.Errorf("the callee's device gets %+v", got)
 	}
-	want = invitation.Notice{
+	want = protocol.Notice{
 		ID: terms.ID, Side: invitation.Callee, Peer: "alice", Content: "text", ChannelID: "room",
 		Remote: invitation.RemoteCanceled, Reason: invitation.AnsweredElsewhere,
 	}
 	if got := v.Notice(invitation.Callee, "tablet", now); got != want {
 		t.Errorf("the callee's other device gets %+v", got)
 	}
-	v = &invitation.View{Terms: terms, Stage: invitation.Confirmed, Chosen: "phone", Deadline: now.Add(time.Second)}
+	v = &protocol.View{Terms: terms, Stage: protocol.Confirmed, Chosen: "phone", Deadline: now.Add(time.Second)}
 	if got := v.Notice(invitation.Caller, "pad", now); got.Confirm != "" || got.Remaining != time.Second {
 		t.Errorf("after the confirm the caller gets %+v", got)
 	}
-	v = &invitation.View{Terms: terms, Stage: invitation.Ringing, Deadline: now.Add(-time.Second)}
+	v = &protocol.View{Terms: terms, Stage: protocol.Ringing, Deadline: now.Add(-time.Second)}
 	if got := v.Notice(invitation.Callee, "phone", now); got.Remaining != 0 {
 		t.Errorf("after the deadline %s remain", got.Remaining)
 	}
-	v = &invitation.View{Terms: terms, Stage: invitation.Offering, Deadline: now.Add(time.Second)}
+	v = &protocol.View{Terms: terms, Stage: protocol.Offering, Deadline: now.Add(time.Second)}
 	if got := v.Notice(invitation.Callee, "phone", now); got.Remaining != 60*time.Second {
 		t.Errorf("an offer has %s, which begin with the ack", got.Remaining)
 	}
-	v = &invitation.View{
-		Terms: terms, Stage: invitation.Ended, Outcome: invitation.Accepted, Verdict: true, Settled: true,
+	v = &protocol.View{
+		Terms: terms, Stage: protocol.Ended, Outcome: invitation.Accepted, Verdict: true, Settled: true,
 		Deadline: now.Add(time.Minute),
 	}
 	if got := v.Notice(invitation.Caller, "pad", now); !got.Verdict || !got.Settled || got.Remaining != 0 {
@@ -215,15 +217,15 @@ func TestNotices(t *testing.T) {
 
 func TestForgottenNotice(t *testing.T) {
 	id := invitation.ID{7}
-	want := invitation.Notice{
+	want := protocol.Notice{
 		ID: id, Side: invitation.Caller, Local: invitation.LocalFailure, Code: 3, Reason: invitation.OutcomeForgotten,
 		Verdict: true, Settled: true,
 	}
-	if got := invitation.ForgottenNotice(id, invitation.Caller); got != want {
+	if got := protocol.ForgottenNotice(id, invitation.Caller); got != want {
 		t.Errorf("the caller gets %+v", got)
 	}
 	want.Side, want.Local, want.Remote = invitation.Callee, invitation.LocalIdle, invitation.RemoteFailure
-	if got := invitation.ForgottenNotice(id, invitation.Callee); got != want {
+	if got := protocol.ForgottenNotice(id, invitation.Callee); got != want {
 		t.Errorf("the callee gets %+v", got)
 	}
 }

@@ -1,56 +1,25 @@
-package invitation
+package protocol
 
-import "time"
-
-// EventKind is the kind of an event for the deployment's back end (docs/backends/events.md).
-type EventKind uint8
-
-// The kinds of event. An invitation has at most one event of each kind, apart from repetitions; EventEnded is the last
-// one. EventGroupEnded belongs to a call to several users, and EventCallEnded to the call that follows an accept.
-const (
-	EventSent          EventKind = 1 // the send was accepted
-	EventCalleeOffline EventKind = 2 // no device of the callee is connected, or none has acknowledged within a second
-	EventRinging       EventKind = 3 // a device of the callee has acknowledged
-	// EventClose tells the back end to remove the notification that devices show. It follows an EventCalleeOffline, or an
-	// EventSent with a link.
-	EventClose EventKind = 4
-	EventEnded EventKind = 5 // the outcome
-	// EventCallerOffline means that a device of the callee has accepted, and that the caller's device is offline or has
-	// not confirmed within a second.
-	EventCallerOffline EventKind = 6
-	EventGroupEnded    EventKind = 7 // all invitations of a call to several users have ended
-	EventCallEnded     EventKind = 8 // a call that was answered is over
-	// A group call has these two events for each stay of each user.
-	EventMemberJoined EventKind = 9
-	EventMemberLeft   EventKind = 10
+import (
+	"github.com/ringfleet/ringfleet/invitation"
+	"time"
 )
-
-// EventKinds is the number of kinds of event, 0 included.
-const EventKinds = 11
-
-// String returns the name that is used in an event's id and type.
-func (k EventKind) String() string {
-	return name([]string{
-		"none", "sent", "callee_offline", "ringing", "close", "ended", "caller_offline", "group_ended", "call_ended",
-		"member_joined", "member_left",
-	}, int(k))
-}
 
 // Event is one step of an invitation's life, for the deployment's back end.
 type Event struct {
-	Kind         EventKind
-	ID           ID
+	Kind         invitation.EventKind
+	ID           invitation.ID
 	At           int64 // wall clock, in µs since 1970
-	Caller       User
-	CallerDevice Device
-	Callee       User
-	CalleeDevice Device // close, ended, caller_offline: the device that answered; "" if none did
+	Caller       invitation.User
+	CallerDevice invitation.Device
+	Callee       invitation.User
+	CalleeDevice invitation.Device // close, ended, caller_offline: the device that answered; "" if none did
 	ChannelID    string
 	Group        string // the group of the invitation; "": none
 	Content      string // "" if the deployment omits it from events
 	Response     string // ended; like Content, "" if the deployment omits it
 
-	CallerProfile, CalleeProfile Profile
+	CallerProfile, CalleeProfile invitation.Profile
 	Video, Separate, Interrupts  bool // as in [Notice]
 
 	Remaining time.Duration // sent, ringing, both offline kinds: until that state expires
@@ -62,11 +31,11 @@ type Event struct {
 	// A close event has the state of a device that did not answer, and an ended event has the caller's state. Reason is
 	// also set in the two offline events. It is CalleeOffline or NoResponse for the callee, and CallerOffline or
 	// AcceptNotConfirmed for the caller.
-	Remote  RemoteState
-	Outcome Outcome
-	Local   LocalState
-	Code    LocalError
-	Reason  Reason
+	Remote  invitation.RemoteState
+	Outcome invitation.Outcome
+	Local   invitation.LocalState
+	Code    invitation.LocalError
+	Reason  invitation.Reason
 
 	// An ended event has three durations: from the send to the first acknowledgement, from then to the answer (or to the
 	// outcome if nobody answered), and from the send to the outcome. A duration is 0 if its step did not happen.
@@ -102,7 +71,7 @@ type Event struct {
 	// Unconfirmed is the time beyond CallEnd.Talk that only one side has reported.
 	Unconfirmed time.Duration
 	// CallerQuality and CalleeQuality are set for a call_ended if these users' apps have reported about their media.
-	CallerQuality, CalleeQuality *Quality
+	CallerQuality, CalleeQuality *invitation.Quality
 	// CallerMediaTime and CalleeMediaTime are the parts of CallEnd.Talk in which these users' apps have reported
 	// connected media, in the call_ended of a call of two. Each is nil if its app has reported no media.
 	CallerMediaTime, CalleeMediaTime *time.Duration
@@ -119,7 +88,7 @@ type Event struct {
 	// Others is the number of users who are in the group call or ring for it, besides the caller and the callee.
 	Others int
 	// ReturnReason is set if the invitation brings a transfer back to the user who has made it.
-	ReturnReason ReturnReason
+	ReturnReason invitation.ReturnReason
 	// MemberHashes is for the history, and its format is private. In an ended event it identifies the users who were in
 	// the group call or rang for it. In a member_left it identifies the users whom the member has met in this stay.
 	MemberHashes string
@@ -128,29 +97,29 @@ type Event struct {
 // Unsent reports whether e is the ended event of an invitation that may-invite has not refused, but that has
 // never begun. It tells a back end to release what it has reserved.
 func (e *Event) Unsent() bool {
-	return e.Kind == EventEnded && e.Outcome == Forgotten && e.Local == LocalIdle
+	return e.Kind == invitation.EventEnded && e.Outcome == invitation.Forgotten && e.Local == invitation.LocalIdle
 }
 
 // GroupCall identifies a call with more than two users. The id alone does not, because any two devices can make up a
 // call with any id.
 type GroupCall struct {
-	ID             ID
-	Caller, Callee User // of the first invitation; an open call has no Callee
+	ID             invitation.ID
+	Caller, Callee invitation.User // of the first invitation; an open call has no Callee
 }
 
 // MemberChange describes a user who has joined or left a group call.
 type MemberChange struct {
-	User       User
-	Device     Device
+	User       invitation.User
+	Device     invitation.Device
 	Name       string
-	Stay       uint64 // higher each time that the user enters the call
-	Invitation ID     // the id by which the user's app knows the call; zero if another member's node reports
-	Removed    bool   // the back end keeps the user out
-	Last       bool   // the user's call has ended because all others had left
+	Stay       uint64        // higher each time that the user enters the call
+	Invitation invitation.ID // the id by which the user's app knows the call; zero if another member's node reports
+	Removed    bool          // the back end keeps the user out
+	Last       bool          // the user's call has ended because all others had left
 	// Together is set in a member_left, unless a node of an earlier release has made the event.
 	Together *Together
 	// Quality is set in a member_left if the user's app has reported about its media.
-	Quality *Quality
+	Quality *invitation.Quality
 	// MediaTime is the part of Together in which the user's app has reported connected media. It is nil if the app has
 	// reported no media.
 	MediaTime *time.Duration
@@ -169,12 +138,12 @@ type GroupResult struct {
 
 // CalleeResult is the result of a call to several users for one of them, as the caller sees it.
 type CalleeResult struct {
-	ID           ID
-	Callee       User
-	CalleeDevice Device // the device that answered; "" if none did
-	Outcome      Outcome
-	Local        LocalState
-	Code         LocalError
-	Reason       Reason
+	ID           invitation.ID
+	Callee       invitation.User
+	CalleeDevice invitation.Device // the device that answered; "" if none did
+	Outcome      invitation.Outcome
+	Local        invitation.LocalState
+	Code         invitation.LocalError
+	Reason       invitation.Reason
 	Missed       bool // the callee has missed the call
 }

@@ -1,12 +1,13 @@
-package invitation
+package protocol
 
 import (
+	"github.com/ringfleet/ringfleet/invitation"
 	"iter"
 	"math/bits"
 )
 
 // ShardSet is a set of shards. It is a value; the zero value is empty.
-type ShardSet [Shards / 64]uint64
+type ShardSet [invitation.Shards / 64]uint64
 
 // AllShards returns the set of all shards.
 func AllShards() (all ShardSet) {
@@ -17,10 +18,10 @@ func AllShards() (all ShardSet) {
 }
 
 // Add puts a shard into the set.
-func (s *ShardSet) Add(shard Shard) { s[shard/64] |= 1 << (shard % 64) }
+func (s *ShardSet) Add(shard invitation.Shard) { s[shard/64] |= 1 << (shard % 64) }
 
 // Has reports whether a shard is in the set.
-func (s *ShardSet) Has(shard Shard) bool { return s[shard/64]>>(shard%64)&1 != 0 }
+func (s *ShardSet) Has(shard invitation.Shard) bool { return s[shard/64]>>(shard%64)&1 != 0 }
 
 // Union puts all shards of other into the set.
 func (s *ShardSet) Union(other *ShardSet) {
@@ -49,11 +50,11 @@ func (s *ShardSet) Len() int {
 }
 
 // All returns the shards, ascending.
-func (s *ShardSet) All() iter.Seq[Shard] {
-	return func(yield func(Shard) bool) {
+func (s *ShardSet) All() iter.Seq[invitation.Shard] {
+	return func(yield func(invitation.Shard) bool) {
 		for i, word := range s {
 			for ; word != 0; word &= word - 1 {
-				if !yield(Shard(i*64 + bits.TrailingZeros64(word))) {
+				if !yield(invitation.Shard(i*64 + bits.TrailingZeros64(word))) {
 					return
 				}
 			}
