@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/ice"
 	"github.com/ringfleet/ringfleet/internal/gateway"
+	"github.com/ringfleet/ringfleet/internal/outbound/delivery"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -51,7 +52,7 @@ func (c Config) check() error {
 	}
 	traces := c.tracing()
 	m = append(m, c.checkGateway(), c.checkTimers(), c.checkLimits(), c.checkAccess(), c.Cluster.check(),
-		c.Events.Check(), c.API.check(), c.checkStore(), c.checkPush(), c.LiveKit.settings().Check(), traces.Check())
+		delivery.Check(c.Events), c.API.check(), c.checkStore(), c.checkPush(), c.LiveKit.settings().Check(), traces.Check())
 	return errors.Join(m...)
 }
 

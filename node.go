@@ -15,6 +15,7 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/node"
+	"github.com/ringfleet/ringfleet/internal/outbound/delivery"
 	"github.com/ringfleet/ringfleet/internal/sys/logsample"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -183,7 +184,7 @@ func (n *Node) InvitationStatus(ctx context.Context, id invitation.ID) (events.V
 }
 
 // Sinks returns the state of each sink of Config.Events, on this node.
-func (n *Node) Sinks() []events.SinkStatus {
+func (n *Node) Sinks() []delivery.SinkStatus {
 	if stream := n.node.Events(); stream != nil {
 		return stream.Status()
 	}

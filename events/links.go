@@ -36,21 +36,6 @@ type Links struct {
 	Key []byte
 }
 
-// minKey is the size of the smallest key of [Links], in bytes.
-const minKey = 32
-
-func (l *Links) check() error {
-	switch {
-	case l == nil:
-		return nil
-	case len(l.Key) < minKey:
-		return fmt.Errorf("events: Links.Key has %d bytes: want %d or more", len(l.Key), minKey)
-	case !strings.HasPrefix(l.Base, "http://") && !strings.HasPrefix(l.Base, "https://") || strings.HasSuffix(l.Base, "/"):
-		return fmt.Errorf("events: Links.Base %q: want http:// or https:// and a host, such as https://ring.example", l.Base)
-	}
-	return nil
-}
-
 // linkPurpose is what a link is for. It is part of the signature, so that a link for the status does not refuse the
 // invitation.
 type linkPurpose struct{ path, name string }

@@ -1,7 +1,5 @@
 package events
 
-import "github.com/ringfleet/ringfleet/invitation"
-
 // QualityData is one user's summary of the media of a call. It is the JSON form of [invitation.Quality].
 type QualityData struct {
 	// ConnectMs is the time from the answer until the media first connected.
@@ -29,29 +27,4 @@ type QualityData struct {
 	PeakOutgoingLoss uint8 `json:"peak_outgoing_loss,omitempty"`
 	// PeakRoundTripMs is the longest round trip, if it has made the quality poor.
 	PeakRoundTripMs int64 `json:"peak_round_trip_ms,omitempty"`
-}
-
-// qualityData returns nil for nil.
-func qualityData(q *invitation.Quality) *QualityData {
-	if q == nil {
-		return nil
-	}
-	d := &QualityData{
-		ConnectMs:        q.Connect.Milliseconds(),
-		PacketsReceived:  q.PacketsReceived,
-		PacketsLost:      q.PacketsLost,
-		RoundTripMs:      q.RoundTrip.Milliseconds(),
-		Relayed:          q.Relayed,
-		PoorMs:           q.Poor.Milliseconds(),
-		PeakIncomingLoss: q.PeakIncomingLoss,
-		PeakOutgoingLoss: q.PeakOutgoingLoss,
-		PeakRoundTripMs:  q.PeakRoundTrip.Milliseconds(),
-	}
-	if q.Microphone != invitation.MicrophoneOK {
-		d.Microphone = q.Microphone.String()
-	}
-	if q.MicrophoneSilence != invitation.SilenceNone {
-		d.MicrophoneSilence = q.MicrophoneSilence.String()
-	}
-	return d
 }

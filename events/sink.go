@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -15,22 +14,16 @@ type Sink interface {
 	// Deliver delivers events of different invitations, and returns nil when the receiver has acknowledged all of them. It
 	// must return when ctx is done. Up to SinkConfig.Parallel goroutines call it at once. It may keep the bodies.
 	//
-	// After an error the stream retries all events of the batch, in shorter batches and then alone. A [RetryError]
+	// After an error the node retries all events of the batch, in shorter batches and then alone. A [RetryError]
 	// pauses all deliveries instead. [ErrRejected] and [ErrGone] have a special meaning. A panic is logged, and counts
 	// as an error.
 	Deliver(ctx context.Context, batch []Encoded) error
 }
 
-// eventSink is a Sink in the node's process, such as the history, that takes the events without their encoding. It must
-// not change them.
-type eventSink interface {
-	DeliverEvents(ctx context.Context, batch []*protocol.Event) error
-}
-
 // Errors of [Sink.Deliver] with a special meaning.
 var (
 	// ErrGone means that the receiver wants no more events. If it says so for the new events of three invitations,
-	// and then accepts nothing for 10 s, the sink is disabled until [Stream.Enable]. Otherwise it is like ErrRejected.
+	// and then accepts nothing for 10 s, the sink is disabled until an operator enables it. Otherwise it is like ErrRejected.
 	ErrGone = errors.New("events: the receiver is gone")
 	// ErrRejected means that the receiver rejects one of the events, or the whole request. It shows that the
 	// receiver is up, so the search for the rejected events runs at full speed.
@@ -51,7 +44,7 @@ func (e *RetryError) Unwrap() error { return e.Err }
 
 // SinkConfig is a sink with its settings for delivery.
 type SinkConfig struct {
-	// Name identifies the sink in metrics, in logs and for [Stream.Enable]. It must be the same on all nodes. Required.
+	// Name identifies the sink in metrics, in logs and in the API. It must be the same on all nodes. Required.
 	Name string
 	// Sink receives the events. Required.
 	Sink Sink
@@ -67,63 +60,4 @@ type SinkConfig struct {
 	// randomized between 50% and 100% of that time. The defaults are 500 ms and 30 s. The time between the probes
 	// to a receiver that is down is a multiple of First, and an event in the store waits up to ten times Longest.
 	First, Longest time.Duration
-}
-
-const (
-	defaultBatch    = 100
-	defaultParallel = 8
-	defaultTimeout  = 10 * time.Second
-	defaultFirst    = 500 * time.Millisecond
-	defaultLongest  = 30 * time.Second
-
-	maxParallel   = 256
-	maxBatch      = 1_000
-	maxBatchBytes = 512 << 10 // a batch of this size is full
-	eventBytes    = 750       // estimated size of an event without its content
-)
-
-func (c SinkConfig) withDefaults() SinkConfig {
-	or := func(d *time.Duration, other time.Duration) {
-		if *d == 0 {
-			*d = other
-		}
-	}
-	if c.Batch == 0 {
-		c.Batch = defaultBatch
-	}
-	if c.Parallel == 0 {
-		c.Parallel = defaultParallel
-	}
-	or(&c.Timeout, defaultTimeout)
-	or(&c.First, defaultFirst)
-	or(&c.Longest, defaultLongest)
-	return c
-}
-
-func (c SinkConfig) isHistory() bool {
-	_, ok := c.Sink.(eventSink)
-	return ok
-}
-
-func (c SinkConfig) check() error {
-	c = c.withDefaults()
-	switch {
-	case !invitation.Device(c.Name).Valid():
-		return fmt.Errorf("events: a sink's name %q: want 1 to %d bytes of the characters of a user id", c.Name,
-			invitation.MaxDevice)
-	case c.Sink == nil:
-		return fmt.Errorf("events: sink %s: Sink is not set", c.Name)
-	case c.Batch < 0 || c.Batch > maxBatch:
-		return fmt.Errorf("events: sink %s: Batch is %d: want 1 to %d", c.Name, c.Batch, maxBatch)
-	case c.Parallel < 0 || c.Parallel > maxParallel:
-		return fmt.Errorf("events: sink %s: Parallel is %d: want 1 to %d", c.Name, c.Parallel, maxParallel)
-	case c.Timeout < 0 || c.First < 0 || c.Longest < c.First:
-		return fmt.Errorf("events: sink %s: Timeout, First and Longest: want more than 0, and Longest at least First", c.Name)
-	}
-	for _, k := range c.Kinds {
-		if k == 0 || k >= invitation.EventKinds {
-			return fmt.Errorf("events: sink %s: there is no kind %d of event", c.Name, k)
-		}
-	}
-	return nil
 }

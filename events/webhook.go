@@ -59,10 +59,13 @@ func NewWebhook(config WebhookConfig) (*Webhook, error) {
 	}
 	w := &Webhook{config: config, client: config.Client}
 	if w.client == nil {
-		w.client = hook.Client(maxParallel, 0, maxAnswer)
+		w.client = hook.Client(maxConnections, 0, maxAnswer)
 	}
 	return w, nil
 }
+
+// maxConnections is how many connections a webhook keeps open. It is the highest value of SinkConfig.Parallel.
+const maxConnections = 256
 
 // maxAnswer is how many bytes of a response's headers, and of its body, are read, so that its connection can be reused.
 const maxAnswer = 64 << 10

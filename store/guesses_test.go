@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/outbound/delivery"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/store"
 )
@@ -124,7 +124,7 @@ func testHigherRankWins(t *testing.T, d database) {
 				e.Estimated = e.CallEnd.Reason == invitation.CallLost || coin()
 			}
 			e.Correction = coin()
-			if add(t, s, e); best == nil || events.Rank(e) > events.Rank(best) {
+			if add(t, s, e); best == nil || delivery.Rank(e) > delivery.Rank(best) {
 				best = e
 			}
 		}

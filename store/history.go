@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/strength"
+	"github.com/ringfleet/ringfleet/internal/outbound/delivery"
 	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -293,7 +293,7 @@ func (s *Store) AddEvents(ctx context.Context, events []*protocol.Event) error {
 
 func millisOf(e *protocol.Event) int64 { return cmp.Or(e.Decided, e.At) / 1_000 }
 
-// The history keeps the event with the higher [events.Rank]. Its statements derive that order from the columns where
+// The history keeps the event with the higher [delivery.Rank]. Its statements derive that order from the columns where
 // they can, because nodes of earlier versions write rows without a rank.
 
 // strengthOf is an expression for strength.Of.
@@ -349,7 +349,7 @@ func outcomeRow(e *protocol.Event) []any {
 		string(e.CallerDevice), string(e.CalleeDevice), storable(e.ChannelID), storable(e.Group), int(e.Outcome),
 		int(e.Local), int(e.Code), int(e.Reason), outcomes.MissedEvent(e), sent, e.Ring.Milliseconds(),
 		storable(e.CallerProfile.Name), storable(e.CallerProfile.Picture),
-		storable(e.CalleeProfile.Name), storable(e.CalleeProfile.Picture), e.Video, events.Rank(e),
+		storable(e.CalleeProfile.Name), storable(e.CalleeProfile.Picture), e.Video, delivery.Rank(e),
 		e.Team, storable(e.MemberHashes),
 	}, groupValues(e)...)
 }

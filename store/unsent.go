@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/saved"
 	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
@@ -19,7 +18,7 @@ import (
 // encodeEvent returns an empty value for an event that cannot be encoded, so that the other rows of its batch are
 // saved. The row then has the fate of any event that this version cannot read.
 func encodeEvent(e *protocol.Event) []byte {
-	data, err := peerwire.EncodeEvent(&events.Undelivered{Event: *e})
+	data, err := peerwire.EncodeEvent(&protocol.Undelivered{Event: *e})
 	if err != nil {
 		return []byte{}
 	}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/events"
 	sink "github.com/ringfleet/ringfleet/events/jetstream"
+	"github.com/ringfleet/ringfleet/internal/outbound/delivery"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -74,10 +75,10 @@ func TestJetStream(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	stream, err := events.New(events.Config{Sinks: []events.SinkConfig{{
+	stream, err := delivery.New(delivery.Settings{Config: events.Config{Sinks: []events.SinkConfig{{
 		Name: "nats", Sink: publisher, Timeout: 2 * time.Second, First: 50 * time.Millisecond,
 		Longest: 500 * time.Millisecond,
-	}}})
+	}}}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -218,7 +219,7 @@ func TestJetStreamCorrection(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	stream, err := events.New(events.Config{Sinks: []events.SinkConfig{{Name: "nats", Sink: publisher}}})
+	stream, err := delivery.New(delivery.Settings{Config: events.Config{Sinks: []events.SinkConfig{{Name: "nats", Sink: publisher}}}})
 	if err != nil {
 		t.Fatal(err)
 	}

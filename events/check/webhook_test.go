@@ -16,6 +16,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/outbound/delivery"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -60,7 +61,7 @@ func deliver(t *testing.T, single bool, sent ...*protocol.Event) *posted {
 	if single {
 		sink.Batch = 1
 	}
-	stream, err := events.New(events.Config{Sinks: []events.SinkConfig{sink}, Content: true})
+	stream, err := delivery.New(delivery.Settings{Config: events.Config{Sinks: []events.SinkConfig{sink}, Content: true}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -34,7 +34,6 @@ import (
 	"github.com/ringfleet/ringfleet/actors/engine"
 	"github.com/ringfleet/ringfleet/actors/homes"
 	"github.com/ringfleet/ringfleet/client"
-	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/api/agent"
 	"github.com/ringfleet/ringfleet/internal/api/apiserver"
@@ -55,6 +54,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/node/replication"
 	"github.com/ringfleet/ringfleet/internal/node/tracing"
 	"github.com/ringfleet/ringfleet/internal/node/users"
+	"github.com/ringfleet/ringfleet/internal/outbound/delivery"
 	"github.com/ringfleet/ringfleet/internal/outbound/livekit"
 	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
@@ -369,7 +369,7 @@ func (n *Node) Ready() error {
 func (n *Node) Peers() *peers.Peers { return n.peers }
 
 // Events returns the stream of events; nil: there is none.
-func (n *Node) Events() *events.Stream { return n.events.Stream() }
+func (n *Node) Events() *delivery.Stream { return n.events.Stream() }
 
 // Done is closed when the node has failed, and when Shutdown begins. Err returns the reason.
 func (n *Node) Done() <-chan struct{} { return n.done.done }

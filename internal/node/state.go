@@ -10,9 +10,9 @@ import (
 
 	"connectrpc.com/connect"
 
-	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/node/observe"
+	"github.com/ringfleet/ringfleet/internal/outbound/delivery"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
 	"github.com/ringfleet/ringfleet/internal/storage"
@@ -38,7 +38,7 @@ type State struct {
 	GossipKeys   []string              // short names of the keys
 	Store        *storage.Status       // nil for a node without a store
 	Unrecorded   []string              // warnings about records that do not reach the history
-	Sinks        []events.SinkStatus
+	Sinks        []delivery.SinkStatus
 }
 
 // State returns the node's state.

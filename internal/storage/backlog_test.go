@@ -21,6 +21,7 @@ import (
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/saved"
+	"github.com/ringfleet/ringfleet/internal/outbound/delivery"
 	"github.com/ringfleet/ringfleet/internal/storage"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
@@ -33,7 +34,7 @@ type outage struct {
 	t       *testing.T
 	config  ringfleet.Config
 	storage *storage.Storage
-	stream  *events.Stream
+	stream  *delivery.Stream
 	starts  int
 	path    string       // of the store
 	ahead   atomic.Int64 // the node's wall clock
@@ -116,7 +117,7 @@ func (o *outage) start() {
 	})
 	o.storage.Start()
 	var err error
-	o.stream, err = events.New(o.storage.WithSink(c.Events))
+	o.stream, err = delivery.New(delivery.Settings{Config: o.storage.WithSink(c.Events)})
 	must(o.t, err)
 	o.starts++
 	o.stream.UseBacklogs(func(sink string) saved.Backlog {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/saved"
+	"github.com/ringfleet/ringfleet/internal/outbound/delivery"
 	"github.com/ringfleet/ringfleet/internal/sys/days"
 	"github.com/ringfleet/ringfleet/store"
 )
@@ -39,7 +40,7 @@ func (c *Config) confirmsDuration(prefix string, want time.Duration) bool {
 // settleBounds sets the bounds that apply to the backlogs, and reports whether a lower bound is pending.
 func (s *Storage) settleBounds(ctx context.Context, now time.Time) (pending bool, err error) {
 	c := &s.config
-	want := c.Events.BacklogBounds()
+	want := delivery.BacklogBounds(c.Events)
 	stored, err := c.Store.RequestBounds(ctx, now, saved.BoundsRequest{
 		Bounds: want, Cluster: c.Cluster,
 		AgeConfirmed:    c.confirmsDuration(c.Cluster+":events-age=", want.Age),

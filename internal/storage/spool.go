@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/saved"
+	"github.com/ringfleet/ringfleet/internal/outbound/delivery"
 	"github.com/ringfleet/ringfleet/internal/storage/spool"
 )
 
@@ -33,7 +34,7 @@ func (s *Storage) openSpool() {
 		origin.Store = c.Store.Name()
 	}
 	s.spool = spool.Open(spool.Config{
-		Directory: c.SpoolDir, Origin: origin, Confirmed: c.Confirm, Limit: c.Events.BacklogBounds().Events, Logger: c.Logger,
+		Directory: c.SpoolDir, Origin: origin, Confirmed: c.Confirm, Limit: delivery.BacklogBounds(c.Events).Events, Logger: c.Logger,
 	})
 }
 

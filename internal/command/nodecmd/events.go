@@ -15,6 +15,7 @@ import (
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/events/jetstream"
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
+	"github.com/ringfleet/ringfleet/internal/outbound/delivery"
 	"github.com/ringfleet/ringfleet/internal/sys/days"
 	"github.com/ringfleet/ringfleet/internal/sys/files/textfile"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -115,7 +116,7 @@ func (s *eventSettings) register(f *flag.FlagSet) {
 		"events that may wait for a receiver in memory; above that the oldest is dropped or left to the store; more than 0")
 	f.Var(&s.age, "events-age",
 		"`duration` for which an event may wait for a receiver; auto: 15m, and 3d for final events if there is a history")
-	f.IntVar(&s.backlog, "events-backlog", events.Config{}.BacklogBounds().Events,
+	f.IntVar(&s.backlog, "events-backlog", delivery.BacklogBounds(events.Config{}).Events,
 		"final events that may wait for a receiver in the store, if there is a history; above that the oldest are dropped; "+
 			"more than 0")
 	f.BoolVar(&s.saveContent, "events-save-content", false,
@@ -136,7 +137,7 @@ func (s *eventSettings) warnings() []string {
 
 // setsBacklog reports whether a setting of the backlog differs from its default.
 func (s *eventSettings) setsBacklog() bool {
-	return s.saveContent || s.backlog != events.Config{}.BacklogBounds().Events
+	return s.saveContent || s.backlog != delivery.BacklogBounds(events.Config{}).Events
 }
 
 // resolve returns the configuration of events. If idle is set, it does not connect.

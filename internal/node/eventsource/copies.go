@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"time"
 
-	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/node/replication"
 	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
@@ -15,31 +14,31 @@ import (
 // ackDelay is how long acknowledgements of copies are collected, because each copy comes in a message of its own.
 const ackDelay = 100 * time.Millisecond
 
-// copies connects the stream's copies of outcomes to the other nodes. It implements events.Peers.
+// copies connects the stream's copies of outcomes to the other nodes. It implements delivery.Peers.
 type copies struct {
 	*Source
 	group *replication.Group
-	table replica.Endpoint[*events.Undelivered]
-	link  *replication.Link[*events.Undelivered]
+	table replica.Endpoint[*protocol.Undelivered]
+	link  *replication.Link[*protocol.Undelivered]
 }
 
-// Replicate is called by events.New with the stream's table. It returns the function that sends entries.
+// Replicate is called by delivery.New with the stream's table. It returns the function that sends entries.
 func (c *copies) Replicate(
-	table replica.Endpoint[*events.Undelivered],
-) func(string, []replica.Entry[*events.Undelivered]) {
+	table replica.Endpoint[*protocol.Undelivered],
+) func(string, []replica.Entry[*protocol.Undelivered]) {
 	c.table = table
-	return func(node string, entries []replica.Entry[*events.Undelivered]) { c.link.Send(node, entries) }
+	return func(node string, entries []replica.Entry[*protocol.Undelivered]) { c.link.Send(node, entries) }
 }
 
 func (c *copies) connect(g *replication.Group) {
 	c.group = g
-	c.link = replication.NewLink(g, replication.Spec[*events.Undelivered]{
+	c.link = replication.NewLink(g, replication.Spec[*protocol.Undelivered]{
 		Name: "events", Encode: peerwire.EncodeEvent, Decode: decodeEvent, AckDelay: ackDelay,
 	})
 	c.link.Attach(c.table)
 }
 
-func decodeEvent(data []byte, age time.Duration) (*events.Undelivered, error) {
+func decodeEvent(data []byte, age time.Duration) (*protocol.Undelivered, error) {
 	e, err := peerwire.DecodeEvent(data)
 	if err == nil {
 		e.Age += age
@@ -47,7 +46,7 @@ func decodeEvent(data []byte, age time.Duration) (*events.Undelivered, error) {
 	return e, err
 }
 
-// Backup implements events.Peers. It prefers a node in another zone.
+// Backup implements delivery.Peers. It prefers a node in another zone.
 func (c *copies) Backup(e *protocol.Event) string {
 	if c.group.HasZone() {
 		if name := c.choose(e, func(name string) bool { return c.group.Apart(c.config.Self, name) }); name != "" {
@@ -72,8 +71,8 @@ func (c *copies) choose(e *protocol.Event, suits func(name string) bool) string 
 	return ""
 }
 
-// The stream does not call the other methods of events.Peers, because it sends its entries through Replicate.
+// The stream does not call the other methods of delivery.Peers, because it sends its entries through Replicate.
 
-func (*copies) Copy(string, *events.Undelivered)  {}
-func (*copies) Held(string, []invitation.ID)      {}
-func (*copies) Delivered(string, []invitation.ID) {}
+func (*copies) Copy(string, *protocol.Undelivered) {}
+func (*copies) Held(string, []invitation.ID)       {}
+func (*copies) Delivered(string, []invitation.ID)  {}

@@ -9,7 +9,7 @@ import (
 
 	"connectrpc.com/connect"
 
-	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
@@ -66,8 +66,8 @@ func (s *Source) moveRest(ctx context.Context) {
 }
 
 // moveTo sends events to one node.
-func (s *Source) moveTo(ctx context.Context, node string, rest []*events.Undelivered) {
-	var lanes [moveLanes][]*events.Undelivered
+func (s *Source) moveTo(ctx context.Context, node string, rest []*protocol.Undelivered) {
+	var lanes [moveLanes][]*protocol.Undelivered
 	for _, e := range rest {
 		lane := &lanes[e.ID[len(e.ID)/2]%moveLanes]
 		*lane = append(*lane, e)
@@ -97,7 +97,7 @@ func (s *Source) moveTo(ctx context.Context, node string, rest []*events.Undeliv
 }
 
 // fitting returns how many events from the start of the list fit into one request.
-func fitting(list []*events.Undelivered) (n int) {
+func fitting(list []*protocol.Undelivered) (n int) {
 	for size := 0; n < min(len(list), peerwire.MaxMovedEvents) && size < moveBytes; n++ {
 		size += len(list[n].Content) + len(list[n].Response)
 	}

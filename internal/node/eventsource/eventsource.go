@@ -15,6 +15,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/node/peers"
 	"github.com/ringfleet/ringfleet/internal/node/replication"
+	"github.com/ringfleet/ringfleet/internal/outbound/delivery"
 	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -42,7 +43,7 @@ type Config struct {
 // drops all events.
 type Source struct {
 	config Config
-	stream *events.Stream
+	stream *delivery.Stream
 	peers  *peers.Peers
 	remote *rpc.Nodes
 	copies copies
@@ -57,18 +58,18 @@ type Source struct {
 
 // New returns a source, nil if there are no sinks. Call [Source.Connect] before the first event.
 func New(config Config) (*Source, error) {
-	if err := config.Events.Check(); err != nil || len(config.Events.Sinks) == 0 {
+	if err := delivery.Check(config.Events); err != nil || len(config.Events.Sinks) == 0 {
 		return nil, err
 	}
 	s := &Source{config: config, questions: questions{waiting: map[invitation.ID]*question{}}}
 	s.open, s.close = context.WithCancel(context.Background())
 	s.config.WakeOthers = config.WakeOthers && config.Events.Links != nil
-	config.Events.Logger, config.Events.LinkSent = config.Logger, s.config.WakeOthers
+	settings := delivery.Settings{Config: config.Events, Logger: config.Logger, LinkSent: s.config.WakeOthers}
 	if config.Copies {
 		s.copies.Source = s
-		config.Events.Peers = &s.copies
+		settings.Peers = &s.copies
 	}
-	stream, err := events.New(config.Events)
+	stream, err := delivery.New(settings)
 	s.stream = stream
 	return s, err
 }
@@ -94,7 +95,7 @@ func (s *Source) Close(ctx context.Context) {
 }
 
 // Stream returns the stream of events, or nil if there is none.
-func (s *Source) Stream() *events.Stream {
+func (s *Source) Stream() *delivery.Stream {
 	if s == nil {
 		return nil
 	}

@@ -3,7 +3,6 @@ package peerwire_test
 import (
 	"time"
 
-	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
@@ -85,7 +84,7 @@ func init() {
 	for name, e := range callSamples {
 		samples["call_"+name] = sample{peerwire.KindCall, e}
 	}
-	eventSamples["call_ended"] = &events.Undelivered{
+	eventSamples["call_ended"] = &protocol.Undelivered{
 		Event: protocol.Event{
 			Kind: invitation.EventCallEnded, ID: sampleID, At: 1_763_884_800_000_001, Caller: "alice", Callee: "bob",
 			CallEnd:  &protocol.CallEnd{Reason: invitation.CallLost, By: invitation.Caller, Talk: time.Minute},

@@ -10,7 +10,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringfleet/ringfleet/cluster"
-	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
@@ -162,7 +161,7 @@ func TestOutcomesRefuse(t *testing.T) {
 // TestBodiesAreComplete: each field of outcomes and events is encoded.
 func TestBodiesAreComplete(t *testing.T) {
 	outcome := outcomes.Outcome{ID: sampleID, Side: invitation.Callee, Caller: "alice", Callee: "bob"}
-	event := events.Undelivered{Event: protocol.Event{ID: sampleID}, Sinks: []string{""}}
+	event := protocol.Undelivered{Event: protocol.Event{ID: sampleID}, Sinks: []string{""}}
 	fill(reflect.ValueOf(&outcome).Elem())
 	fill(reflect.ValueOf(&event).Elem())
 	event.Remaining, event.SetUp, event.Ring, event.Total, event.Age =
@@ -172,14 +171,14 @@ func TestBodiesAreComplete(t *testing.T) {
 		!reflect.DeepEqual(got, []outcomes.Outcome{outcome}) {
 		t.Errorf("%+v arrives as %+v, %v", outcome, got, err)
 	}
-	if got, err := peerwire.MovedEvents(peerwire.TakeEventsRequest([]*events.Undelivered{&event})); err != nil ||
-		!reflect.DeepEqual(got, []*events.Undelivered{&event}) {
+	if got, err := peerwire.MovedEvents(peerwire.TakeEventsRequest([]*protocol.Undelivered{&event})); err != nil ||
+		!reflect.DeepEqual(got, []*protocol.Undelivered{&event}) {
 		t.Errorf("%+v arrives as %+v, %v", event, got, err)
 	}
-	if _, err := peerwire.MovedEvents(peerwire.TakeEventsRequest(make([]*events.Undelivered, 0, 1))); err != nil {
+	if _, err := peerwire.MovedEvents(peerwire.TakeEventsRequest(make([]*protocol.Undelivered, 0, 1))); err != nil {
 		t.Error(err)
 	}
-	many := peerwire.TakeEventsRequest([]*events.Undelivered{&event})
+	many := peerwire.TakeEventsRequest([]*protocol.Undelivered{&event})
 	for len(many.Events) <= peerwire.MaxMovedEvents {
 		many.Events = append(many.Events, many.Events[0])
 	}

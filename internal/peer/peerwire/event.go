@@ -4,7 +4,6 @@ import (
 	"errors"
 	"time"
 
-	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -18,7 +17,7 @@ const maxSinks = 64
 const MaxMovedEvents = 32
 
 // TakeEventsRequest returns the request that transfers events to another node, at most [MaxMovedEvents].
-func TakeEventsRequest(list []*events.Undelivered) *peerpb.TakeEventsRequest {
+func TakeEventsRequest(list []*protocol.Undelivered) *peerpb.TakeEventsRequest {
 	m := new(peerpb.TakeEventsRequest)
 	for _, e := range list {
 		m.Events = append(m.Events, eventMessage(e))
@@ -27,11 +26,11 @@ func TakeEventsRequest(list []*events.Undelivered) *peerpb.TakeEventsRequest {
 }
 
 // MovedEvents decodes the result of [TakeEventsRequest]. The error wraps [ErrMalformed].
-func MovedEvents(m *peerpb.TakeEventsRequest) ([]*events.Undelivered, error) {
+func MovedEvents(m *peerpb.TakeEventsRequest) ([]*protocol.Undelivered, error) {
 	if n := len(m.GetEvents()); n > MaxMovedEvents {
 		return nil, malformed("a list of %d events", n)
 	}
-	var list []*events.Undelivered
+	var list []*protocol.Undelivered
 	for _, p := range m.GetEvents() {
 		e, err := event(p)
 		if err != nil {
@@ -42,7 +41,7 @@ func MovedEvents(m *peerpb.TakeEventsRequest) ([]*events.Undelivered, error) {
 	return list, nil
 }
 
-func eventMessage(e *events.Undelivered) *peerpb.Event {
+func eventMessage(e *protocol.Undelivered) *peerpb.Event {
 	p := &peerpb.Event{
 		Kind:         peerpb.EventKind(e.Kind),
 		InvitationId: idBytes(e.ID),
@@ -139,8 +138,8 @@ func groupResultOf(callees []*peerpb.EventCallee) (*protocol.GroupResult, error)
 	return result, nil
 }
 
-func event(p *peerpb.Event) (*events.Undelivered, error) {
-	e := &events.Undelivered{Sinks: p.GetSinks()}
+func event(p *peerpb.Event) (*protocol.Undelivered, error) {
+	e := &protocol.Undelivered{Sinks: p.GetSinks()}
 	e.At, e.Recovered, e.SentOnly, e.OneSided = p.GetAtUs(), p.GetRecovered(), p.GetSentOnly(), p.GetOneSided()
 	e.Caller, e.CallerDevice = invitation.User(p.GetCaller()), invitation.Device(p.GetCallerDevice())
 	e.Callee, e.CalleeDevice = invitation.User(p.GetCallee()), invitation.Device(p.GetCalleeDevice())

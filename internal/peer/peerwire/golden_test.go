@@ -15,7 +15,6 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
 	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
@@ -131,7 +130,7 @@ var repliedOutcomes = []outcomes.Outcome{
 	},
 }
 
-var repliedEvents = []*events.Undelivered{{Event: protocol.Event{
+var repliedEvents = []*protocol.Undelivered{{Event: protocol.Event{
 	Kind: invitation.EventEnded, ID: otherID, Caller: "bob", Callee: "alice", Outcome: invitation.Canceled, Replied: true,
 }}}
 
@@ -161,15 +160,15 @@ func bodies() map[string]body {
 		ID: otherID, Side: invitation.Caller, Caller: "zoe", Callee: "bob", Outcome: invitation.Accepted, Ended: 1,
 		CallerProfile: zoe, CalleeProfile: bob, Video: true, Unattended: true,
 	}}
-	namedEvents := []*events.Undelivered{{Event: protocol.Event{
+	namedEvents := []*protocol.Undelivered{{Event: protocol.Event{
 		Kind: invitation.EventEnded, ID: otherID, Caller: "zoe", Callee: "bob", CallerProfile: zoe, CalleeProfile: bob,
 		Video: true, Separate: true, Interrupts: true, Unattended: true, Missed: true, Decided: 7,
 	}}}
-	estimates := []*events.Undelivered{{Event: protocol.Event{
+	estimates := []*protocol.Undelivered{{Event: protocol.Event{
 		Kind: invitation.EventCallEnded, ID: otherID, Caller: "zoe", Callee: "bob", Estimated: true, Correction: true,
 		Unconfirmed: time.Minute, Media: protocol.MediaResultOneSided,
 	}}}
-	members := []*events.Undelivered{{Event: protocol.Event{
+	members := []*protocol.Undelivered{{Event: protocol.Event{
 		Kind: invitation.EventMemberLeft, ID: otherID, Caller: "zoe", Callee: "bob",
 		GroupCall: &protocol.GroupCall{ID: otherID, Caller: "zoe", Callee: "bob"},
 		Member: &protocol.MemberChange{
@@ -182,7 +181,7 @@ func bodies() map[string]body {
 	groupOutcomes := []outcomes.Outcome{{
 		ID: otherID, Side: invitation.Caller, Caller: "zoe", Callee: "bob", Attended: true, Team: true, Roster: roster,
 	}}
-	listings := []*events.Undelivered{{Event: protocol.Event{
+	listings := []*protocol.Undelivered{{Event: protocol.Event{
 		Kind: invitation.EventEnded, ID: otherID, Team: true, Others: 1, MemberHashes: "0123456789abcdef",
 	}}}
 	named := known()
@@ -237,15 +236,15 @@ func bodies() map[string]body {
 			return peerwire.MovedEvents(m.(*peerpb.TakeEventsRequest))
 		}},
 		"take_events": {
-			peerwire.TakeEventsRequest([]*events.Undelivered{sampleEvent}),
-			[]*events.Undelivered{sampleEvent},
+			peerwire.TakeEventsRequest([]*protocol.Undelivered{sampleEvent}),
+			[]*protocol.Undelivered{sampleEvent},
 			func(m proto.Message) (any, error) {
 				return peerwire.MovedEvents(m.(*peerpb.TakeEventsRequest))
 			},
 		},
 	}
 	for name, e := range eventSamples {
-		list := []*events.Undelivered{e}
+		list := []*protocol.Undelivered{e}
 		all["take_events_"+name] = body{peerwire.TakeEventsRequest(list), list, all["take_events"].read}
 	}
 	return all

@@ -3,7 +3,6 @@ package peerwire_test
 import (
 	"time"
 
-	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
@@ -63,13 +62,13 @@ func init() {
 	samples["call_listing_rebuilt"] = sample{peerwire.KindCall, &call.Envelope{
 		From: aliceHome, To: bobHome, Listing: &call.Listing{Group: &rebuilt},
 	}}
-	left := &events.Undelivered{Event: protocol.Event{
+	left := &protocol.Undelivered{Event: protocol.Event{
 		Kind: invitation.EventMemberLeft, ID: sampleID, Caller: "alice", Callee: "bob", CallEnd: &end,
 		Member: &protocol.MemberChange{User: "zoe", Together: &protocol.Together{Talk: time.Minute, Estimated: true}},
 	}}
 	eventSamples["member_together"] = left
 	addQualitySamples()
-	team := &events.Undelivered{Event: protocol.Event{
+	team := &protocol.Undelivered{Event: protocol.Event{
 		Kind: invitation.EventGroupEnded, ID: sampleID, Caller: "alice", Callee: "bob",
 		GroupResult: &protocol.GroupResult{Callees: []protocol.CalleeResult{{
 			ID: sampleID, Callee: "bob", CalleeDevice: "phone", Outcome: invitation.Canceled, Local: invitation.LocalCanceled,
@@ -126,15 +125,15 @@ func addQualitySamples() {
 		PeakRoundTrip: 700 * time.Millisecond,
 	}
 	inputs := invitation.Inputs{Muted: true, CameraOff: true, Microphone: invitation.MicrophoneWaiting}
-	measured := &events.Undelivered{Event: protocol.Event{
+	measured := &protocol.Undelivered{Event: protocol.Event{
 		Kind: invitation.EventMemberLeft, ID: sampleID, Caller: "alice", CallerQuality: quality, CalleeQuality: quality,
 		Member: &protocol.MemberChange{User: "bob", Quality: quality},
 	}}
 	eventSamples["quality"] = measured
-	eventSamples["returned"] = &events.Undelivered{Event: protocol.Event{
+	eventSamples["returned"] = &protocol.Undelivered{Event: protocol.Event{
 		Kind: invitation.EventEnded, ID: sampleID, Caller: "alice", ReturnReason: invitation.ReturnTakenBack,
 	}}
-	eventSamples["media_times"] = &events.Undelivered{Event: protocol.Event{
+	eventSamples["media_times"] = &protocol.Undelivered{Event: protocol.Event{
 		Kind: invitation.EventMemberLeft, ID: sampleID, Caller: "alice",
 		CallerMediaTime: new(time.Minute), CalleeMediaTime: new(time.Duration(0)),
 		Member: &protocol.MemberChange{User: "bob", MediaTime: new(time.Second)},

@@ -8,7 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/replica"
 	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
@@ -104,10 +104,10 @@ func DecodeOutcome(data []byte) (*outcomes.Outcome, error) {
 }
 
 // EncodeEvent encodes an event as the value of a [Replica].
-func EncodeEvent(e *events.Undelivered) ([]byte, error) { return proto.Marshal(eventMessage(e)) }
+func EncodeEvent(e *protocol.Undelivered) ([]byte, error) { return proto.Marshal(eventMessage(e)) }
 
 // DecodeEvent decodes the result of [EncodeEvent].
-func DecodeEvent(data []byte) (*events.Undelivered, error) {
+func DecodeEvent(data []byte) (*protocol.Undelivered, error) {
 	m := new(peerpb.Event)
 	if err := unmarshal.Unmarshal(data, m); err != nil {
 		return nil, errors.Join(ErrMalformed, err)

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/cluster"
-	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/lease"
 	"github.com/ringfleet/ringfleet/internal/core/pace"
@@ -42,7 +41,7 @@ var (
 			Linger: 5 * time.Minute,
 		},
 	}
-	sampleEvent = &events.Undelivered{
+	sampleEvent = &protocol.Undelivered{
 		Event: protocol.Event{
 			Kind: invitation.EventEnded, ID: sampleID, At: 1_763_884_800_000_001, Caller: "alice", CallerDevice: "phone",
 			Callee: "bob", CalleeDevice: "tablet", ChannelID: "房间-7", Group: "team", Content: "dinner?", Response: "好",
@@ -181,7 +180,7 @@ var homes = map[string]*facts.Message{
 }
 
 // eventSamples are further events for [bodies].
-var eventSamples = map[string]*events.Undelivered{}
+var eventSamples = map[string]*protocol.Undelivered{}
 
 // samples has each kind of message at least once, and each field set at least once.
 var samples = map[string]sample{

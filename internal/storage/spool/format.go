@@ -14,7 +14,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/saved"
 	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
@@ -68,7 +67,7 @@ func parseRecord(line []byte) (r record, ok bool) {
 }
 
 func encodeEvent(e *protocol.Event) (string, error) {
-	data, err := peerwire.EncodeEvent(&events.Undelivered{Event: *e})
+	data, err := peerwire.EncodeEvent(&protocol.Undelivered{Event: *e})
 	return base64.StdEncoding.EncodeToString(data), err
 }
 

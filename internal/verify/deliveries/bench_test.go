@@ -14,6 +14,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/core/saved"
+	"github.com/ringfleet/ringfleet/internal/outbound/delivery"
 	"github.com/ringfleet/ringfleet/internal/storage"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/store"
@@ -112,7 +113,7 @@ func fillWithTenthBad(b *testing.B, backlog store.Backlog) (good int64) {
 	return good
 }
 
-func startAlone(b *testing.B, s *store.Store, sink events.Sink) *events.Stream {
+func startAlone(b *testing.B, s *store.Store, sink events.Sink) *delivery.Stream {
 	config := events.Config{Sinks: []events.SinkConfig{{Name: "hook", Sink: sink}}, Backlog: 2 * saved.DefaultEvents}
 	st := storage.New(storage.Config{
 		Store: s, Retention: 24 * time.Hour, Cluster: "calls", Events: config, WallClock: time.Now,
@@ -120,7 +121,7 @@ func startAlone(b *testing.B, s *store.Store, sink events.Sink) *events.Stream {
 	})
 	st.Start()
 	b.Cleanup(st.Close)
-	stream, err := events.New(st.WithSink(config))
+	stream, err := delivery.New(delivery.Settings{Config: st.WithSink(config)})
 	if err != nil {
 		b.Fatal(err)
 	}

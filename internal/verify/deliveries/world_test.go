@@ -15,6 +15,7 @@ import (
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/saved"
+	"github.com/ringfleet/ringfleet/internal/outbound/delivery"
 	"github.com/ringfleet/ringfleet/internal/storage"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/internal/verify/testmain"
@@ -66,7 +67,7 @@ type process struct {
 	slip         slip
 	store        *store.Store
 	storage      *storage.Storage
-	stream       *events.Stream
+	stream       *delivery.Stream
 	began, ended time.Time
 	wasKilled    bool
 
@@ -131,7 +132,7 @@ func (w *world) start(node string, slip slip) *process {
 	w.mu.Unlock()
 	p.storage = storage.New(config)
 	p.storage.Start()
-	if p.stream, err = events.New(p.storage.WithSink(config.Events)); err != nil {
+	if p.stream, err = delivery.New(delivery.Settings{Config: p.storage.WithSink(config.Events)}); err != nil {
 		w.t.Fatal(err)
 	}
 	p.stream.UseBacklogs(func(sink string) saved.Backlog { return p.storage.Backlog(sink, p) })

@@ -144,7 +144,7 @@ var rules = []rule{
 		},
 		reason: "a receiver in Go links this package to verify what it gets; the node gives it what happens, and the " +
 			"cluster, through ports",
-		bites: sample{"events/stream.go", "github.com/ringfleet/ringfleet/actors/homes"},
+		bites: sample{"internal/outbound/delivery/stream.go", "github.com/ringfleet/ringfleet/actors/homes"},
 	},
 	{
 		in: []string{"./push", "./internal/outbound/push/..."},

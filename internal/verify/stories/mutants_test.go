@@ -32,7 +32,7 @@ var mutants = []mutant{
 		New:  `= permitted, matched; l.limit.MaxTalk = 0`,
 	}},
 	{"a delivered event stays in the store", 11, judge.Released, edits.Edit{
-		File: root + "events/backlog.go",
+		File: root + "internal/outbound/delivery/backlog.go",
 		Old:  `n.backlog.Remove(ctx, delivered)`,
 		New:  `n.backlog.Remove(ctx, delivered[:0])`,
 	}},
@@ -46,7 +46,7 @@ var mutants = []mutant{
 		Old:  ` && !o.Hold`,
 	}},
 	{"ended_by is swapped", 1, judge.CallEnded, edits.Edit{
-		File: root + "events/encode.go",
+		File: root + "internal/outbound/delivery/encode.go",
 		Old:  `case by == invitation.Caller:`,
 		New:  `case by == invitation.Caller: d.EndedBy = "callee"; case by == invitation.Callee:`,
 	}},

@@ -1,0 +1,266 @@
+package delivery
+
+import (
+	"context"
+	"math/rand/v2"
+	"sync"
+	"time"
+)
+
+// This file starts the deliveries of a sink. New events and waiting events take turns, and the waiting events never get
+// all parallel deliveries. They come from the queue, or from a page of the backlog.
+
+// batchInterval is the least time between two batches of new events that are not full. A request costs more than its
+// events, so later events wait for the next batch.
+const batchInterval = 40 * time.Millisecond
+
+// delivery is one request to the sink.
+type delivery struct {
+	queue  *queue // the sender's queue, or the queue of its page
+	batch  []*entry
+	events []outgoing
+
+	isNew   bool // it has new events, or orders to wake a phone
+	isAgain bool // its events have failed alone before, or are merged
+	// isBlameless means that a failure counts against none of the events, because the receiver may be down.
+	isBlameless bool
+	isMerged    bool   // see merging
+	answers     uint64 // health.answers at its start
+
+	// These fields are set by a failure.
+	listDelay time.Duration // until the next attempt. It is the same for all events, so that they stay together
+	blip      *blip
+}
+
+// load counts the deliveries in progress. Each field after the first counts a part of them.
+type load struct{ all, waiting, backlog, again int }
+
+// turns says who was served last, so that the other side goes first next time.
+type turns struct{ new, backlog, newest bool }
+
+// run starts deliveries until ctx is done, and then waits for them.
+func (n *sender) run(ctx context.Context) {
+	var deliveries sync.WaitGroup
+	defer deliveries.Wait()
+	timer := time.NewTimer(0)
+	defer timer.Stop()
+	for ctx.Err() == nil {
+		n.mu.Lock()
+		now := time.Now()
+		n.queue.refresh(now)
+		n.page.queue.refresh(now)
+		for d := n.nextDelivery(now); d != nil; d = n.nextDelivery(now) {
+			d.events, d.answers = outgoingOf(d.batch, now), n.health.answers
+			n.count(d, 1)
+			deliveries.Go(func() { n.deliver(ctx, d) })
+		}
+		n.endBurst(now)
+		at := n.next(now)
+		n.unlock()
+		if at.IsZero() {
+			timer.Stop()
+		} else {
+			timer.Reset(max(time.Until(at), 0))
+		}
+		select {
+		case <-ctx.Done():
+		case <-n.wake:
+		case <-timer.C:
+		}
+	}
+}
+
+// count adds a delivery to the load, or subtracts it. The caller holds mu, as for all functions below.
+func (n *sender) count(d *delivery, change int) {
+	n.load.all += change
+	if !d.isNew {
+		n.load.waiting += change
+	}
+	if d.queue != n.queue {
+		n.load.backlog += change
+	}
+	if d.isAgain {
+		n.load.again += change
+	}
+}
+
+// nextDelivery returns a delivery that may start now, or nil.
+func (n *sender) nextDelivery(now time.Time) (d *delivery) {
+	if n.load.all >= n.config.Parallel || n.health.refuses(now) {
+		return nil
+	}
+	if n.last.new && !n.health.isDown {
+		d = n.nextWaiting(now)
+	}
+	if d == nil {
+		d = n.nextNew(now)
+	}
+	if d == nil {
+		d = n.nextWaiting(now)
+	}
+	if d == nil {
+		return nil
+	}
+	if n.last.new = d.isNew; d.isNew {
+		n.newAt = now
+	}
+	return d
+}
+
+func (n *sender) nextNew(now time.Time) *delivery {
+	if n.health.isDown {
+		return n.nextNewProbe(now)
+	}
+	q := n.queue
+	isFull := q.lines[lineUrgent].length+q.lines[lineNew].length >= n.config.Batch
+	if !isFull && now.Before(n.nextBatchAt()) {
+		return nil
+	}
+	batch := q.take(pick{lines: []lineName{lineUrgent, lineNew}, limit: n.config.Batch}, now)
+	if len(batch) == 0 {
+		return nil
+	}
+	if len(batch) < n.config.Batch {
+		n.fullBatchesUntil = now.Add(batchInterval)
+	}
+	return &delivery{queue: q, batch: batch, isNew: true}
+}
+
+// nextBatchAt returns the earliest time for a batch of new events that is not full.
+func (n *sender) nextBatchAt() time.Time {
+	if n.queue.lines[lineUrgent].length == 0 && n.overload.slowTill.After(n.fullBatchesUntil) {
+		return n.overload.slowTill
+	}
+	return n.fullBatchesUntil
+}
+
+func (n *sender) nextNewProbe(now time.Time) *delivery {
+	for name, at := range [...]time.Time{lineUrgent: n.health.urgentProbeAt, lineNew: n.health.newProbeAt} {
+		if now.Before(at) {
+			continue
+		}
+		if batch := n.queue.take(pick{lines: []lineName{lineName(name)}, limit: 1, newest: true}, now); len(batch) > 0 {
+			n.health.probed(lineName(name), now)
+			return &delivery{queue: n.queue, batch: batch, isNew: true, isBlameless: true}
+		}
+	}
+	return nil
+}
+
+// maxWaiting returns how many deliveries of waiting events may be in progress. It leaves half of the deliveries to new
+// events, or one while there are none.
+func (n *sender) maxWaiting(now time.Time) int {
+	if n.overload.isActive(now) && n.overload.waitingFails {
+		return 1
+	}
+	if now.Sub(n.newAt) < n.config.Longest {
+		return max(n.config.Parallel/2, 1)
+	}
+	return max(n.config.Parallel-1, 1)
+}
+
+// nextWaiting serves the queue and the page in turns.
+func (n *sender) nextWaiting(now time.Time) *delivery {
+	if n.load.waiting >= n.maxWaiting(now) || now.Before(n.overload.pauseTill) {
+		return nil
+	}
+	if !n.health.isUp(now) && now.Before(n.health.waitingProbeAt) {
+		return nil
+	}
+	pageHasRoom := n.page.isOpen && n.load.backlog < max(n.config.Parallel/2, 1)
+	for _, fromPage := range [...]bool{!n.last.backlog, n.last.backlog} {
+		q := n.queue
+		if fromPage {
+			q = n.page.queue
+		}
+		if fromPage && !pageHasRoom {
+			continue
+		}
+		if d := n.takeWaiting(q, now); d != nil {
+			n.last.backlog = fromPage
+			return d
+		}
+	}
+	return nil
+}
+
+// takeWaiting finishes the search in a failed list before it begins the next list. The events of the latest failed list
+// go first, because they may be new.
+func (n *sender) takeWaiting(q *queue, now time.Time) *delivery {
+	if !n.health.isUp(now) {
+		return n.takeProbe(q, now)
+	}
+	// The events that have failed alone get few deliveries, because each of them may hang.
+	mayRetry := n.load.again < max(n.config.Parallel/4, 1)
+	whole := pick{lines: []lineName{lineWaiting}, limit: n.config.Batch}
+	// In an overload, full lists make the most of the few requests that succeed. But they must not get all of them.
+	if n.overload.isActive(now) && rand.N(3) > 0 {
+		if d := takeFirst(q, now, whole); d != nil {
+			return d
+		}
+	}
+	if n.merging.isActive(now) {
+		if mayRetry {
+			merged := pick{lines: []lineName{lineSingles, lineParts, lineAgain}, limit: n.config.Batch}
+			if batch := q.take(merged, now); len(batch) > 0 {
+				return &delivery{queue: q, batch: batch, isAgain: true, isMerged: true}
+			}
+		}
+		return takeFirst(q, now, whole)
+	}
+	single := pick{lines: []lineName{lineSingles}, limit: 1, newest: true}
+	part := pick{lines: []lineName{lineParts}, limit: max(n.config.Batch/parts, 1), newest: true}
+	d := takeFirst(q, now, single, part, whole)
+	if d == nil && mayRetry {
+		d = takeFirst(q, now, pick{lines: []lineName{lineAgain}, limit: 1})
+	}
+	return d
+}
+
+// takeProbe uses both ends of the waiting events in turns, so that a run of bad events does not hide all others.
+func (n *sender) takeProbe(q *queue, now time.Time) *delivery {
+	picks := []pick{
+		{lines: []lineName{lineSingles, lineParts, lineWaiting}, limit: 1, newest: !n.last.newest},
+		{lines: []lineName{lineAgain}, limit: 1},
+	}
+	if c := q.lines[lineAgain].first; c != nil && c.head.attempts == 1 && c.head.blip != nil {
+		picks = picks[1:] // its success would reveal an overload
+	}
+	d := takeFirst(q, now, picks...)
+	if d != nil {
+		d.isBlameless, n.last.newest = true, !n.last.newest
+		n.health.probed(lineWaiting, now)
+	}
+	return d
+}
+
+// takeFirst returns a delivery for the first pick that finds events, or nil.
+func takeFirst(q *queue, now time.Time, picks ...pick) *delivery {
+	for _, p := range picks {
+		if batch := q.take(p, now); len(batch) > 0 {
+			return &delivery{queue: q, batch: batch, isAgain: batch[0].failedAlone}
+		}
+	}
+	return nil
+}
+
+// next returns when run must continue, unless it is woken earlier. The zero time means never.
+func (n *sender) next(now time.Time) (at time.Time) {
+	consider := func(times ...time.Time) {
+		for _, t := range times {
+			isEarlier := at.IsZero() || t.Before(at)
+			if t.After(now) && isEarlier {
+				at = t
+			}
+		}
+	}
+	if h := &n.health; n.queue.count+n.page.queue.count > 0 && !h.disabled {
+		consider(h.retryAfter, h.urgentProbeAt, h.newProbeAt, h.waitingProbeAt, n.overload.pauseTill)
+		consider(n.nextBatchAt(), n.queue.nextRetry(), n.page.queue.nextRetry())
+	}
+	consider(n.queue.nextExpiry())
+	if n.burst.dropped > 0 {
+		consider(n.burst.last.Add(burstEnds))
+	}
+	return at
+}
