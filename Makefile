@@ -270,7 +270,7 @@ network-test: ## Test real nodes behind nginx and HAProxy in network namespaces 
 .PHONY: compat
 compat: sdk/js/node_modules/.package-lock.json ## Check the examples, SDKs, schemas, tickets, stores and nodes of the previous release with this commit (FULL=1: also its SDKs for phones)
 	go test ./internal/core/call -run TestPromised
-	TEST_POSTGRES=1 go test ./store -run "^Test(SQLite|PostgreSQL)$$/Samples"
+	TEST_POSTGRES=1 go test ./internal/storage/sqlstore -run "^Test(SQLite|PostgreSQL)$$/Samples"
 	TEST_POSTGRES=1 go test ./internal/verify/fleet -count=1 $(VERBOSE) -timeout 2h -run TestOlder -fleet.size $(if $(FULL),full,short)
 	$(MAKE) --no-print-directory upgrade-test
 

@@ -9,7 +9,7 @@ import (
 	"regexp"
 	"time"
 
-	"github.com/ringfleet/ringfleet/store"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 )
 
 const (
@@ -30,7 +30,7 @@ func (c Config) checkStore() error {
 		m.want(c.Store != nil, "HistoryRetention is set, but the node has no Store: history needs a database")
 	}
 	m.want(c.Store == nil || !c.NoStore, "Store and NoStore are both set: set only one of them")
-	if c.Store != nil && c.Store.Dialect() == store.SQLite {
+	if c.Store != nil && c.database().Dialect() == sqlstore.SQLite {
 		m.want(!c.Cluster.mayHaveOtherMachines(), "Store is an SQLite file, which other machines cannot share, but the "+
 			"gossip address is not on loopback: use a postgres:// URL for a cluster, or turn the gossip off for one node")
 	}
@@ -46,12 +46,15 @@ func isDirectory(path string) bool {
 	return err == nil && info.IsDir()
 }
 
+// database returns Store with the methods that a node uses, or nil.
+func (c Config) database() *sqlstore.Store { return (*sqlstore.Store)(c.Store) }
+
 // storeFile returns the path of the store's SQLite file, or "" if there is none.
 func (c Config) storeFile() string {
-	if c.Store == nil || c.Store.Dialect() != store.SQLite || !filepath.IsAbs(c.Store.Name()) {
+	if c.Store == nil || c.database().Dialect() != sqlstore.SQLite || !filepath.IsAbs(c.database().Name()) {
 		return ""
 	}
-	return c.Store.Name()
+	return c.database().Name()
 }
 
 // retention returns how long the node keeps a call in the history, or 0 if it keeps no history.

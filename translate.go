@@ -91,7 +91,7 @@ func (c Config) node() node.Config {
 		CallGrace: c.CallGrace, WallClock: c.WallClock, Status: func(s node.State) any { return statusOf(c.Name, s) },
 	}
 	out.NoMediaTimeout, out.PresenceActivity = max(c.NoMediaTimeout, 0), c.PresenceActivity
-	out.Store, out.Push = c.Store, c.Push
+	out.Store, out.Push = c.database(), c.Push
 	out.HistoryRetention, out.DefaultRetention = c.retention(), c.HistoryRetention == 0
 	out.HistoryOwner, out.HistoryConfirm = c.historyOwner(), c.HistoryConfirm
 	out.DeploymentID, out.SpoolDir = c.DeploymentID, c.SpoolDir

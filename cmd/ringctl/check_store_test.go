@@ -16,6 +16,7 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/internal/verify/testport"
 	"github.com/ringfleet/ringfleet/store"
@@ -67,11 +68,11 @@ func TestOnlyOperatorsSeeAStoreThatCannotWrite(t *testing.T) {
 	}
 	t.Cleanup(func() { _ = db.Close() })
 	db.SetMaxOpenConns(1) // the pragma below belongs to a connection
-	database, err := store.New(store.Config{DB: db, Dialect: store.SQLite})
+	database, err := sqlstore.New(sqlstore.Config{DB: db, Dialect: sqlstore.SQLite})
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := startStoreServer(t, ringfleet.Config{Store: database})
+	s := startStoreServer(t, ringfleet.Config{Store: (*store.Store)(database)})
 	wantOutput(t, s.check+s.admin+s.operator, exitOK, `ok +store .*history is being written\n$`)
 
 	// As with a full disk, the node notices nothing until the next write.

@@ -20,7 +20,7 @@ func TestGetUserShowsHistory(t *testing.T) {
 	hungUp := ended
 	hungUp.Kind, hungUp.CallEnd = invitation.EventCallEnded, &protocol.CallEnd{Talk: 83 * time.Second}
 	hungUp.CallerMediaTime = new(time.Minute)
-	if err := s.AddEvents(t.Context(), []*protocol.Event{&ended, &hungUp}); err != nil {
+	if err := testdb.SQL(s).AddEvents(t.Context(), []*protocol.Event{&ended, &hungUp}); err != nil {
 		t.Fatal(err)
 	}
 	_, ringctl := configuredAPINode(t, ringfleet.Config{Store: s, HistoryRetention: time.Hour})

@@ -15,9 +15,9 @@ import (
 	"github.com/ringfleet/ringfleet/internal/node/peers"
 	"github.com/ringfleet/ringfleet/internal/node/tracing"
 	"github.com/ringfleet/ringfleet/internal/outbound/livekit"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/internal/sys/files/certs"
 	"github.com/ringfleet/ringfleet/push"
-	"github.com/ringfleet/ringfleet/store"
 )
 
 // Config configures a node. Package ringfleet documents the settings, checks them and sets the defaults.
@@ -43,10 +43,10 @@ type Config struct {
 	Trace   tracing.Config
 	LiveKit *livekit.Settings // nil: none
 
-	Store            *store.Store  // nil: none
-	HistoryRetention time.Duration // 0: no history
-	DefaultRetention bool          // nobody has chosen HistoryRetention
-	HistoryOwner     string        // the cluster's name in the store
+	Store            *sqlstore.Store // nil: none
+	HistoryRetention time.Duration   // 0: no history
+	DefaultRetention bool            // nobody has chosen HistoryRetention
+	HistoryOwner     string          // the cluster's name in the store
 	HistoryConfirm   string
 	DeploymentID     string
 	SpoolDir         string

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
+	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/store"
@@ -81,8 +83,8 @@ func TestErasedUserConnectsBeforeTheLogoutIsLoaded(t *testing.T) {
 	var db *store.Store
 	runLasting(t, "late row", func(c *ringfleet.Config) { db, c.WallClock = c.Store, time.Now }, func(w *lasting) {
 		w.wait(time.Minute)
-		logout := store.Logout{User: w.alice.User(), Through: uint64(time.Now().UnixMilli()), At: time.Now()}
-		w.must(db.PutLogouts(w.t.Context(), []store.Logout{logout}))
+		logout := sqlstore.Logout{User: w.alice.User(), Through: uint64(time.Now().UnixMilli()), At: time.Now()}
+		w.must(testdb.SQL(db).PutLogouts(w.t.Context(), []sqlstore.Logout{logout}))
 		w.erase(w.alice.User())
 		w.expectLoggedIn(w.alice)
 		w.Kill("b") // the other nodes then read the rows again

@@ -46,7 +46,7 @@ func benchmarkPush(b *testing.B, app string, callers int) {
 	for i := range callers {
 		r := mock.NewRegistration(app)
 		r.User, r.Device, r.Registered = invitation.User(fmt.Sprint("callee", i)), "phone", time.Now()
-		if err := store.PutRegistration(ctx, r); err != nil {
+		if err := testdb.SQL(store).PutRegistration(ctx, r); err != nil {
 			b.Fatal(err)
 		}
 		rung[r.User] = make(chan time.Time, 1)

@@ -11,11 +11,11 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
-	"github.com/ringfleet/ringfleet/store"
 )
 
 // Register registers the handlers of the API's HistoryService. All nodes share the database, so the node that receives
@@ -32,7 +32,7 @@ func (s *Storage) listHistory(ctx context.Context, r *apipb.ListHistoryRequest) 
 		return nil, apierror.New(connect.CodeFailedPrecondition, "this node keeps no history: set --history-retention")
 	}
 	id, _ := invitation.ParseID(r.GetInvitationId()) // it is valid or empty
-	records, next, err := s.page(ctx, store.Query{
+	records, next, err := s.page(ctx, sqlstore.Query{
 		User: invitation.User(r.GetUser()), Side: invitation.Side(r.GetSide()), Unanswered: r.GetUnanswered(),
 		Since: timeOf(r.GetSinceTimeMs()), Until: timeOf(r.GetUntilTimeMs()), Limit: int(r.GetPageSize()),
 		UserPrefix: r.GetUserPrefix(), ID: id,
@@ -59,7 +59,7 @@ func (s *Storage) unavailable(err error) error {
 	return apierror.Unavailable("the database did not answer: retry")
 }
 
-func recordMessage(r *store.Record, user invitation.User) *apipb.HistoryRecord {
+func recordMessage(r *sqlstore.Record, user invitation.User) *apipb.HistoryRecord {
 	out := &apipb.HistoryRecord{
 		Invitation: &apipb.Invitation{
 			Id: r.ID.String(), Uuid: r.ID.UUID(), Caller: string(r.Caller), CallerDevice: string(r.CallerDevice),

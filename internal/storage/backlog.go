@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/saved"
-	"github.com/ringfleet/ringfleet/store"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 )
 
 // Members are the processes that share the backlogs.
@@ -23,7 +23,7 @@ var (
 
 // backlog implements saved.Backlog.
 type backlog struct {
-	store.Backlog
+	sqlstore.Backlog
 	Members
 	storage *Storage
 }

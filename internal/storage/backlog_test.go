@@ -23,10 +23,10 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/saved"
 	"github.com/ringfleet/ringfleet/internal/outbound/delivery"
 	"github.com/ringfleet/ringfleet/internal/storage"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/store"
 )
 
 // outage is the storage and the events of a node in a bubble, whose receiver is down at first.
@@ -110,10 +110,10 @@ func (o *outage) restart() {
 func (o *outage) start() {
 	c := &o.config
 	o.storage = storage.New(storage.Config{
-		Store: c.Store, Retention: c.HistoryRetention, WallClock: c.WallClock,
+		Store: testdb.SQL(c.Store), Retention: c.HistoryRetention, WallClock: c.WallClock,
 		Logger: slog.New(slog.NewTextHandler(&o.log, nil)),
 		Events: c.Events, Cluster: "c", Confirm: saved.Confirmations(c.HistoryConfirm),
-		SpoolDir: filepath.Dir(c.Store.Name()),
+		SpoolDir: filepath.Dir(testdb.SQL(c.Store).Name()),
 	})
 	o.storage.Start()
 	var err error
@@ -302,7 +302,7 @@ func TestTheHistoryOutlastsALongOutageOfTheStore(t *testing.T) {
 		database.down.Store(false)
 		o.end()
 		o.want("received [ann:3], backlog 0, dropped []")
-		if records, err := o.config.Store.History(o.t.Context(), store.Query{}); len(records) != 3 {
+		if records, err := testdb.SQL(o.config.Store).History(o.t.Context(), sqlstore.Query{}); len(records) != 3 {
 			t.Errorf("%d records, %v", len(records), err)
 		}
 	})
@@ -314,7 +314,7 @@ func TestAnErasureAlsoRemovesOverdueEventsFromMemory(t *testing.T) {
 		o.emit(2, invitation.EventEnded, "eve")
 		pass(time.Minute)
 		o.emit(1, invitation.EventCallEnded, "eve") // as after EndSession
-		_, err := o.config.Store.EraseUser(o.t.Context(), "eve", time.Now())
+		_, err := testdb.SQL(o.config.Store).EraseUser(o.t.Context(), "eve", time.Now())
 		must(o.t, err)
 		o.stream.EraseOverdue("eve")
 		o.end()

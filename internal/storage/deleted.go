@@ -3,15 +3,15 @@ package storage
 import (
 	"context"
 
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/store"
 )
 
 // MarkDeleted stores a deletion for the ids that have a record of the user, and for the calls in memory, whose records
 // may come later. It returns all these calls. It stores nothing without a history, and fails at once during an outage.
 func (s *Storage) MarkDeleted(
-	ctx context.Context, user invitation.User, d invitation.Deletion, inMemory []store.Position,
-) ([]store.Position, error) {
+	ctx context.Context, user invitation.User, d invitation.Deletion, inMemory []sqlstore.Position,
+) ([]sqlstore.Position, error) {
 	if !s.KeepsHistory() {
 		return inMemory, nil
 	}

@@ -88,7 +88,7 @@ func TestErasingAFounderLeavesTheOtherMembersTheirRecords(t *testing.T) {
 		founder.HangUp("")
 		pass(2 * time.Minute)
 
-		_, err = config.Store.EraseUser(t.Context(), "ann", time.Now())
+		_, err = testdb.SQL(config.Store).EraseUser(t.Context(), "ann", time.Now())
 		must(t, err)
 		pass(time.Minute)
 		testnode.Shutdown(t, n)

@@ -9,9 +9,9 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
-	"github.com/ringfleet/ringfleet/store"
 )
 
 func (s *Storage) eraseUser(ctx context.Context, r *apipb.EraseUserRequest) (*apipb.EraseUserResponse, error) {
@@ -46,7 +46,7 @@ func (s *Storage) eraseInStore(ctx context.Context, user invitation.User) (*apip
 	}
 	erased, err := s.config.Store.EraseUser(ctx, user, s.config.WallClock())
 	out := &apipb.EraseUserResponse{Records: uint32(erased.Records), Registrations: uint32(erased.Registrations)}
-	if errors.Is(err, store.ErrUnfinished) {
+	if errors.Is(err, sqlstore.ErrUnfinished) {
 		s.config.Logger.Info("erasure continues in the background", "cause", err)
 		s.expireSoon()
 		out.Unfinished, err = true, nil

@@ -23,6 +23,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/saved"
 	"github.com/ringfleet/ringfleet/internal/load/pushmock"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -51,7 +52,7 @@ func (n node) answers(method, body, want string) {
 // addMissed stores a call that bob missed some time ago.
 func addMissed(t *testing.T, s *store.Store, caller invitation.User, age time.Duration) {
 	t.Helper()
-	must(t, s.AddEvents(t.Context(), []*protocol.Event{{
+	must(t, testdb.SQL(s).AddEvents(t.Context(), []*protocol.Event{{
 		Kind: invitation.EventEnded, ID: invitation.NewID(caller, "phone", "x"), Caller: caller, Callee: "bob",
 		At: time.Now().Add(-age).UnixMicro(), Outcome: invitation.Canceled, Reason: invitation.CallerCanceled,
 	}}))
@@ -61,7 +62,7 @@ func addMissed(t *testing.T, s *store.Store, caller invitation.User, age time.Du
 func openOwned(t *testing.T, url string) *store.Store {
 	t.Helper()
 	s := testdb.Open(t, url)
-	s.UseAs(saved.Claim{Owner: saved.Owner{ID: "development", Cluster: "ringfleet"}})
+	testdb.SQL(s).UseAs(saved.Claim{Owner: saved.Owner{ID: "development", Cluster: "ringfleet"}})
 	return s
 }
 
@@ -72,7 +73,7 @@ func configWithPhone(t *testing.T) ringfleet.Config {
 	config.Events.Links = &events.Links{Base: "https://ring.example", Key: make([]byte, 32)}
 	r := mock.NewRegistration(pushmock.FCM)
 	r.User, r.Device, r.Registered = "bob", "phone", time.Now()
-	must(t, config.Store.PutRegistration(t.Context(), r))
+	must(t, testdb.SQL(config.Store).PutRegistration(t.Context(), r))
 	return config
 }
 
@@ -230,7 +231,7 @@ func restartDuringOutage(t *testing.T) {
 	must(t, b.Shutdown(t.Context()))
 	h.down.Store(false)
 	eventually(t, "records", calls, func() int {
-		records, _ := s.History(t.Context(), store.Query{})
+		records, _ := testdb.SQL(s).History(t.Context(), sqlstore.Query{})
 		return len(records)
 	})
 	must(t, c.Shutdown(t.Context()))

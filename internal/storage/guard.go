@@ -10,8 +10,8 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/saved"
 	"github.com/ringfleet/ringfleet/internal/outbound/delivery"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/internal/sys/days"
-	"github.com/ringfleet/ringfleet/store"
 )
 
 // This file compares the node's settings with the values that the store remembers, and warns if they differ.
@@ -94,7 +94,7 @@ func (s *Storage) settleRetention(ctx context.Context) (now time.Time, keep time
 	}
 	s.noteNewHistory(ctx)
 	confirmation := c.Cluster + ":" + days.Format(c.Retention)
-	stored, err := c.Store.RequestRetention(ctx, now, store.RetentionRequest{
+	stored, err := c.Store.RequestRetention(ctx, now, sqlstore.RetentionRequest{
 		Cluster: c.Cluster, Retention: c.Retention, Confirmed: c.confirmsDuration(c.Cluster+":", c.Retention),
 		Default: c.DefaultRetention,
 	})
@@ -107,7 +107,7 @@ func (s *Storage) settleRetention(ctx context.Context) (now time.Time, keep time
 	if err != nil {
 		return now, 0, err
 	}
-	untouched := store.Retention{Cluster: c.Cluster, Keep: c.Retention, BeganByDefault: true}
+	untouched := sqlstore.Retention{Cluster: c.Cluster, Keep: c.Retention, BeganByDefault: true}
 	keepsAll := c.DefaultRetention && stored != untouched
 	s.keepsAll.Store(keepsAll)
 	if keepsAll {
@@ -137,7 +137,7 @@ func (s *Storage) settleRetention(ctx context.Context) (now time.Time, keep time
 
 // keepAll is for a node with the default retention whose store remembers a chosen retention, or has records and no
 // retention. A default must delete no record that an operator has chosen to keep.
-func (s *Storage) keepAll(stored store.Retention) {
+func (s *Storage) keepAll(stored sqlstore.Retention) {
 	const forever = 100 * 365 * 24 * time.Hour
 	s.visible.Store(int64(cmp.Or(stored.Keep, forever)))
 	hint := "set --history-retention"

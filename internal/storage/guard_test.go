@@ -11,10 +11,10 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/store"
 )
 
 func wantLogged(t *testing.T, log *testnode.Log, text string) {
@@ -94,7 +94,7 @@ func TestStagingDoesNotUseTheStoreOfProduction(t *testing.T) {
 			runDeployment(t, path, "", "live", errors.New("down"))
 			log, received := runDeployment(t, path, staging.cluster, staging.id, nil)
 			wantLogged(t, log, "belongs to another deployment")
-			records, err := testdb.Open(t, path).History(t.Context(), store.Query{})
+			records, err := testdb.SQL(testdb.Open(t, path)).History(t.Context(), sqlstore.Query{})
 			must(t, err)
 			if received != 1 || len(records) != 1 {
 				t.Errorf("staging %v got %d events, and the history has %d calls", staging, received, len(records))

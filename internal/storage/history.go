@@ -10,8 +10,8 @@ import (
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/store"
 )
 
 // historySink is the name of the sink that writes the history.
@@ -19,7 +19,7 @@ const historySink = "store"
 
 // sink writes the history. It is a sink of the node's events, so it gets their queue, their retries and their replicas
 // on a second node.
-type sink struct{ store *store.Store }
+type sink struct{ store *sqlstore.Store }
 
 // DeliverEvents is what the stream calls in place of Deliver.
 func (s sink) DeliverEvents(ctx context.Context, batch []*protocol.Event) error {
@@ -52,7 +52,7 @@ func (s *Storage) WithSink(config events.Config) events.Config {
 
 // admit returns a query without the records that have expired but were not removed yet. During an outage it fails at
 // once, because waiting queries would use up the gateway's limit, which all kinds of queries share.
-func (s *Storage) admit(q store.Query) (store.Query, error) {
+func (s *Storage) admit(q sqlstore.Query) (sqlstore.Query, error) {
 	if err := s.failure.Load(); err != nil {
 		return q, *err
 	}
@@ -75,7 +75,7 @@ func (s *Storage) Outcome(ctx context.Context, id invitation.ID) (invitation.Loc
 	}
 	ctx, cancel := context.WithTimeout(ctx, outcomeTimeout)
 	defer cancel()
-	records, err := s.config.Store.History(ctx, store.Query{ID: id, Limit: 1})
+	records, err := s.config.Store.History(ctx, sqlstore.Query{ID: id, Limit: 1})
 	if err != nil || len(records) == 0 {
 		return invitation.LocalIdle, invitation.NoReason, err
 	}
@@ -132,7 +132,7 @@ func (s *Storage) missed(
 ) ([]invitation.MissedCall, error) {
 	ctx, cancel := context.WithTimeout(ctx, missedTimeout)
 	defer cancel()
-	q, err := s.admit(store.Query{
+	q, err := s.admit(sqlstore.Query{
 		User: user, MissedBy: device, Unanswered: unanswered, Limit: invitation.MaxMissedCalls, WithoutDeleted: true,
 	})
 	if err != nil {
@@ -148,7 +148,7 @@ func (s *Storage) missed(
 	return calls, err
 }
 
-func missedCall(r *store.Record, device invitation.Device) invitation.MissedCall {
+func missedCall(r *sqlstore.Record, device invitation.Device) invitation.MissedCall {
 	o := outcomes.Outcome{
 		ID: r.ID, Caller: r.Caller, CalleeDevice: r.CalleeDevice, ChannelID: r.ChannelID, Outcome: r.Outcome,
 		Reason: r.Reason, Ended: r.Ended.UnixMicro(), CallerProfile: r.CallerProfile, Video: r.Video,

@@ -6,8 +6,8 @@ import (
 	"encoding/binary"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/store"
 )
 
 const (
@@ -21,13 +21,13 @@ const (
 
 // page returns a page of q.Limit records, and the token of the next page, "" after the last. The error for a malformed
 // token is invitation.InvalidArgument. With q.UserPrefix, any page may be short or empty.
-func (s *Storage) page(ctx context.Context, q store.Query, token string) ([]store.Record, string, error) {
+func (s *Storage) page(ctx context.Context, q sqlstore.Query, token string) ([]sqlstore.Record, string, error) {
 	if token != "" {
 		b, err := base64.RawURLEncoding.Strict().DecodeString(token)
 		if err != nil || len(b) != tokenSize || b[0] != tokenKind {
 			return nil, "", invitation.InvalidArgument
 		}
-		q.After = store.Position{Ended: time.UnixMilli(int64(binary.BigEndian.Uint64(b[1:9]))), ID: invitation.ID(b[9:])}
+		q.After = sqlstore.Position{Ended: time.UnixMilli(int64(binary.BigEndian.Uint64(b[1:9]))), ID: invitation.ID(b[9:])}
 	}
 	if q.Limit == 0 {
 		q.Limit = defaultPage
@@ -46,7 +46,7 @@ func (s *Storage) page(ctx context.Context, q store.Query, token string) ([]stor
 		}
 		if !horizon.IsZero() {
 			q.Since = horizon
-			next = tokenAfter(store.Position{Ended: horizon}) // no id sorts below the zero id
+			next = tokenAfter(sqlstore.Position{Ended: horizon}) // no id sorts below the zero id
 		}
 	}
 	records, err := s.config.Store.History(ctx, q)
@@ -59,7 +59,7 @@ func (s *Storage) page(ctx context.Context, q store.Query, token string) ([]stor
 	return records, next, nil
 }
 
-func tokenAfter(last store.Position) string {
+func tokenAfter(last sqlstore.Position) string {
 	b := binary.BigEndian.AppendUint64([]byte{tokenKind}, uint64(last.Ended.UnixMilli()))
 	return base64.RawURLEncoding.EncodeToString(append(b, last.ID[:]...))
 }

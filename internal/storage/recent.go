@@ -3,8 +3,8 @@ package storage
 import (
 	"context"
 
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/store"
 )
 
 // Recent returns a page of a user's calls for a device. It leaves out the merged halves of crossing calls and the calls
@@ -12,7 +12,7 @@ import (
 func (s *Storage) Recent(
 	ctx context.Context, user invitation.User, token string,
 ) (page invitation.HistoryPage, hidden []invitation.ID, err error) {
-	records, next, err := s.page(ctx, store.Query{User: user, Limit: invitation.MaxPastCalls, WithoutDeleted: true}, token)
+	records, next, err := s.page(ctx, sqlstore.Query{User: user, Limit: invitation.MaxPastCalls, WithoutDeleted: true}, token)
 	page.Next = next
 	for _, r := range records {
 		if r.Merged || !ensurePeer(&r) {
@@ -42,7 +42,7 @@ func (s *Storage) Recent(
 
 // ensurePeer replaces an erased user in a record of a user's query by the first other member, because apps rely on a
 // peer. It reports whether the record has a peer.
-func ensurePeer(r *store.Record) bool {
+func ensurePeer(r *sqlstore.Record) bool {
 	if r.Caller != "" && r.Callee != "" {
 		return true
 	}

@@ -38,7 +38,7 @@ func TestRecentCalls(t *testing.T) {
 			At: time.Now().Add(-10 * time.Minute).UnixMicro(), Outcome: invitation.Unanswered, Reason: invitation.Expired,
 		})
 	}
-	must(t, config.Store.AddEvents(t.Context(), earlier))
+	must(t, testdb.SQL(config.Store).AddEvents(t.Context(), earlier))
 
 	for name, carrier := range carriers(n) {
 		bob := testnode.Dial(t, carrier, client.Options{User: "bob"})
@@ -90,7 +90,7 @@ func TestAMemberReplacesAnErasedPeer(t *testing.T) {
 	n := start(t, config)
 	call := &protocol.GroupCall{ID: invitation.NewID("patient", "phone", "call"), Caller: "patient", Callee: "desk"}
 	at := time.Now().Add(-time.Minute).UnixMicro()
-	must(t, config.Store.AddEvents(t.Context(), []*protocol.Event{{
+	must(t, testdb.SQL(config.Store).AddEvents(t.Context(), []*protocol.Event{{
 		Kind: invitation.EventEnded, ID: call.ID, Caller: "patient", Callee: "desk", CalleeDevice: "phone", At: at,
 		Outcome: invitation.Accepted, CallerProfile: invitation.Profile{Name: "Pat"},
 	}, {
@@ -103,7 +103,7 @@ func TestAMemberReplacesAnErasedPeer(t *testing.T) {
 		erased invitation.User
 		want   string
 	}{{"desk", "[patient/Pat patient/Pat]"}, {"patient", "[]"}} {
-		_, err := config.Store.EraseUser(t.Context(), step.erased, time.Now())
+		_, err := testdb.SQL(config.Store).EraseUser(t.Context(), step.erased, time.Now())
 		must(t, err)
 		recent, err := nurse.RecentCalls(t.Context(), "")
 		must(t, err)

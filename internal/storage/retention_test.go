@@ -12,6 +12,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/internal/core/saved"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -68,7 +69,7 @@ func TestWrongRetentionDeletesNothing(t *testing.T) {
 			awaitLog := logOf(t, &config)
 			n := start(t, config)
 			eventually(t, "stored records", step.stored, func() int {
-				records, err := s.History(t.Context(), store.Query{})
+				records, err := testdb.SQL(s).History(t.Context(), sqlstore.Query{})
 				must(t, err)
 				return len(records)
 			})
@@ -104,7 +105,7 @@ func TestTheDefaultRetentionAppliesOnlyToANewHistory(t *testing.T) {
 			runForAMinute(t, s, 0)
 			pass(2 * day)
 			status := runForAMinute(t, s, 0)
-			records, err := s.History(t.Context(), store.Query{Limit: 10})
+			records, err := testdb.SQL(s).History(t.Context(), sqlstore.Query{Limit: 10})
 			must(t, err)
 			warns := strings.Contains(fmt.Sprint(status.Warnings), "set --history-retention")
 			if len(records) != c.kept || warns != (c.kept == 3) {

@@ -18,10 +18,10 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/core/saved"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/store"
 )
 
 var callsInProgress = flag.Int("calls", 20, "the number of calls in TestWritesOfCallsInProgress")
@@ -126,7 +126,7 @@ func BenchmarkBacklog(b *testing.B) {
 		s = testdb.Open(b, testdb.StartPostgres(b).URL())
 	}
 	began := time.Now()
-	fillBacklog(b, s.Backlog(saved.Line{Cluster: "ringfleet", Sink: "hook"}))
+	fillBacklog(b, testdb.SQL(s).Backlog(saved.Line{Cluster: "ringfleet", Sink: "hook"}))
 	saving := time.Since(began)
 	sink, config := new(countingSink), configWith(s)
 	config.Events = events.Config{Sinks: []events.SinkConfig{{Name: "hook", Sink: sink}}, Backlog: b.N}
@@ -145,7 +145,7 @@ func BenchmarkBacklog(b *testing.B) {
 	b.ReportMetric(float64(peak)/1e6, "peak-heap-MB")
 }
 
-func fillBacklog(b *testing.B, backlog store.Backlog) {
+func fillBacklog(b *testing.B, backlog sqlstore.Backlog) {
 	var batch []saved.Event
 	for i := range b.N {
 		at := time.Now().Add(-time.Duration(b.N-i) * time.Millisecond)

@@ -18,10 +18,10 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/store"
 )
 
 // server is a single node with an SQLite file, which is started several times.
@@ -72,7 +72,7 @@ func (s *server) run(calls int, change func(*ringfleet.Config)) ringfleet.Status
 
 func (s *server) wantCalls(want int) {
 	s.t.Helper()
-	records, err := testdb.Open(s.t, s.path).History(s.t.Context(), store.Query{Limit: 100})
+	records, err := testdb.SQL(testdb.Open(s.t, s.path)).History(s.t.Context(), sqlstore.Query{Limit: 100})
 	must(s.t, err)
 	if len(records) != want {
 		s.t.Errorf("the history has %d of %d calls; the log is\n%s", len(records), want, s.log)
@@ -153,7 +153,7 @@ func TestProductionLeavesTheRecordsOfStaging(t *testing.T) {
 func TestAUserWhoIsErasedMeanwhileStaysErased(t *testing.T) {
 	onServer(t, func(s *server) {
 		s.run(3, withoutID)
-		_, err := testdb.Open(s.t, s.path).EraseUser(s.t.Context(), "callee-2", time.Now())
+		_, err := testdb.SQL(testdb.Open(s.t, s.path)).EraseUser(s.t.Context(), "callee-2", time.Now())
 		must(s.t, err)
 		s.run(0, nil)
 		s.wantCalls(4)
@@ -238,7 +238,7 @@ func TestASlipInTheURLOfPostgreSQLLosesNoRecord(t *testing.T) {
 	config := configAt(right)
 	start(t, config)
 	eventually(t, "the records", 2, func() int {
-		records, _ := config.Store.History(t.Context(), store.Query{Limit: 10})
+		records, _ := testdb.SQL(config.Store).History(t.Context(), sqlstore.Query{Limit: 10})
 		return len(records)
 	})
 }
@@ -263,14 +263,14 @@ func TestARollingRestartLosesNoRecordWithoutASpool(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster := rejectedCluster(t, withUnusableSpool(t))
 		pass(20 * time.Minute)
-		mended := testdb.Open(t, cluster.Config.Store.Name())
+		mended := testdb.Open(t, testdb.SQL(cluster.Config.Store).Name())
 		cluster.Config.Store, cluster.Config.DeploymentID, cluster.Config.HistoryOwner = mended, "production", "ringfleet"
 		for _, name := range []string{"a", "b"} {
 			cluster.Stop(name)
 			cluster.Start(name)
 		}
 		pass(time.Minute)
-		if records, err := mended.History(t.Context(), store.Query{Limit: 10}); len(records) != 3 {
+		if records, err := testdb.SQL(mended).History(t.Context(), sqlstore.Query{Limit: 10}); len(records) != 3 {
 			t.Errorf("the history has %d of 3 calls: %v", len(records), err)
 		}
 		cluster.StopAll()

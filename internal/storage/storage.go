@@ -17,10 +17,10 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/saved"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/internal/storage/spool"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/internal/sys/days"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/push"
-	"github.com/ringfleet/ringfleet/store"
 )
 
 const (
@@ -32,7 +32,7 @@ const (
 
 // Config is what [New] needs.
 type Config struct {
-	Store            *store.Store          // nil: there is none
+	Store            *sqlstore.Store       // nil: there is none
 	Retention        time.Duration         // how long the history is kept; 0 if the node keeps none
 	DefaultRetention bool                  // nobody has chosen Retention
 	Cluster          string                // the name under which the store remembers the retention
@@ -130,7 +130,7 @@ func (s *Storage) statusAfter(err error) *Status {
 
 // refusalIn returns why the store refuses its database, without the details in err. It returns nil for other errors.
 func refusalIn(err error) error {
-	for _, refusal := range []error{store.ErrDamaged, store.ErrNewer, store.ErrForeign} {
+	for _, refusal := range []error{sqlstore.ErrDamaged, sqlstore.ErrNewer, sqlstore.ErrForeign} {
 		if errors.Is(err, refusal) {
 			return refusal
 		}
@@ -149,7 +149,7 @@ func (s *Storage) watch(ctx context.Context) {
 		if ctx.Err() == nil {
 			s.status.Store(s.statusAfter(err))
 		}
-		if err != nil && !errors.Is(err, store.ErrNotWritable) {
+		if err != nil && !errors.Is(err, sqlstore.ErrNotWritable) {
 			s.failure.Store(&err)
 		} else {
 			s.failure.Store(nil)

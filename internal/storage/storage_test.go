@@ -23,6 +23,7 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -189,7 +190,7 @@ func (n node) awaitBusy(want string) {
 func awaitSavedBusy(t *testing.T, s *store.Store, want string) {
 	t.Helper()
 	eventually(t, "saved busy users", want, func() string {
-		rows, err := s.ListDoNotDisturb(t.Context(), "", 10)
+		rows, err := testdb.SQL(s).ListDoNotDisturb(t.Context(), "", 10)
 		if err != nil {
 			return err.Error()
 		}
@@ -246,7 +247,7 @@ func TestStoreOutlastsAllNodes(t *testing.T) {
 	nodes[1].awaitBusy("bob dave")
 	nodes[2].awaitMissed("tablet", "alice ANSWERED_ELSEWHERE, carol CALLER_CANCELED, dave CALLER_CANCELED")
 
-	must(t, s.PutRegistration(t.Context(), push.Registration{App: "a", Token: "t", User: "dave", Registered: time.Now()}))
+	must(t, testdb.SQL(s).PutRegistration(t.Context(), push.Registration{App: "a", Token: "t", User: "dave", Registered: time.Now()}))
 	erased, err := nodes[0].history.EraseUser(t.Context(), connect.NewRequest(&apipb.EraseUserRequest{User: "dave"}))
 	must(t, err)
 	if erased.Msg.GetRecords() != 1 || erased.Msg.GetRegistrations() != 1 {
@@ -320,10 +321,10 @@ func openHanging(t *testing.T, path string) (*store.Store, *hanging) {
 	h := &hanging{Connector: file}
 	db := sql.OpenDB(h)
 	db.SetMaxIdleConns(0) // each operation connects
-	s, err := store.New(store.Config{DB: db, Dialect: store.SQLite})
+	s, err := sqlstore.New(sqlstore.Config{DB: db, Dialect: sqlstore.SQLite})
 	must(t, err)
 	t.Cleanup(func() { s.Close() })
-	return s, h
+	return (*store.Store)(s), h
 }
 
 func TestHangingDatabase(t *testing.T) {
@@ -337,7 +338,7 @@ func TestUnsavedChangesOfAnotherNode(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "store.db")
 	s := testdb.Open(t, path)
-	must(t, s.PutDoNotDisturb(t.Context(), []store.DoNotDisturb{
+	must(t, testdb.SQL(s).PutDoNotDisturb(t.Context(), []sqlstore.DoNotDisturb{
 		{User: "carol", Until: time.Now().Add(time.Hour), Response: "away", Changed: time.Now()},
 	}))
 	unreachable, h := openHanging(t, path)
@@ -368,7 +369,7 @@ func TestStoppedPostgreSQL(t *testing.T) {
 // testOutage starts a node while the database is down. Everything but the history works, and the history catches up.
 func testOutage(t *testing.T, s *store.Store, stop, resume func()) {
 	long := time.Now().Add(time.Hour)
-	must(t, s.PutDoNotDisturb(t.Context(), []store.DoNotDisturb{
+	must(t, testdb.SQL(s).PutDoNotDisturb(t.Context(), []sqlstore.DoNotDisturb{
 		{User: "carol", Until: long, Response: "away", Changed: time.Now()},
 		{User: "dave", Until: long, Response: "away", Changed: time.Now()},
 	}))
@@ -423,18 +424,18 @@ func TestTheAPINamesTheDatabaseOfAnotherDeployment(t *testing.T) {
 	eventually(t, "the owner is served", true, func() bool { return list("live") == nil })
 	eventually(t, "the cause is named", true, func() bool {
 		err := list("staging")
-		return err != nil && strings.HasSuffix(err.Error(), store.ErrForeign.Error())
+		return err != nil && strings.HasSuffix(err.Error(), sqlstore.ErrForeign.Error())
 	})
 }
 
 func TestEraseWithOwnPushStore(t *testing.T) {
 	t.Parallel()
 	own := testdb.SQLite(t)
-	must(t, own.PutRegistration(t.Context(), push.Registration{App: "a", Token: "t", User: "bob", Registered: time.Now()}))
-	n := start(t, ringfleet.Config{API: &ringfleet.APIConfig{}, Push: push.Config{Store: own}})
+	must(t, testdb.SQL(own).PutRegistration(t.Context(), push.Registration{App: "a", Token: "t", User: "bob", Registered: time.Now()}))
+	n := start(t, ringfleet.Config{API: &ringfleet.APIConfig{}, Push: push.Config{Store: testdb.SQL(own)}})
 	erased, err := n.history.EraseUser(t.Context(), connect.NewRequest(&apipb.EraseUserRequest{User: "bob"}))
 	must(t, err)
-	if left, err := own.Registrations(t.Context(), "bob"); err != nil || len(left) > 0 || erased.Msg.Registrations != 1 {
+	if left, err := testdb.SQL(own).Registrations(t.Context(), "bob"); err != nil || len(left) > 0 || erased.Msg.Registrations != 1 {
 		t.Errorf("erased %v, and left %v: %v", erased.Msg, left, err)
 	}
 }

@@ -7,14 +7,14 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/saved"
 	"github.com/ringfleet/ringfleet/internal/storage/spool"
-	"github.com/ringfleet/ringfleet/store"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 )
 
 // This file tells an operator which setting keeps records out of the history, and where the records are meanwhile.
 
 // suspectSettings returns the settings that can cause an error of the store, or "" if the error looks like an outage.
 func suspectSettings(err error) string {
-	if errors.Is(err, store.ErrForeign) {
+	if errors.Is(err, sqlstore.ErrForeign) {
 		return "--deployment-id, --cluster-name and --store"
 	}
 	var stated interface{ SQLState() string }

@@ -13,6 +13,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/store"
 )
 
@@ -27,7 +28,8 @@ func Open(url string) (*store.Store, error) {
 		return nil, fmt.Errorf("postgres: %w", err)
 	}
 	name := "postgres://" + net.JoinHostPort(config.Host, strconv.Itoa(int(config.Port))) + "/" + config.Database
-	return store.New(store.Config{DB: openPool(config), Dialect: store.PostgreSQL, Name: name})
+	s, err := sqlstore.New(sqlstore.Config{DB: openPool(config), Dialect: sqlstore.PostgreSQL, Name: name})
+	return (*store.Store)(s), err
 }
 
 func parse(url string) (*pgx.ConnConfig, error) {

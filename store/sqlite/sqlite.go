@@ -18,6 +18,7 @@ import (
 
 	"modernc.org/sqlite"
 
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/internal/sys/files/redact"
 	"github.com/ringfleet/ringfleet/store"
 )
@@ -53,7 +54,8 @@ func Open(path string) (*store.Store, error) {
 		return nil, errors.Join(err, db.Close())
 	}
 	inspection.SetMaxIdleConns(0) // it is used only at the start
-	return store.New(store.Config{DB: db, Dialect: store.SQLite, ReadOnly: inspection, Name: redact.URL(path)})
+	s, err := sqlstore.New(sqlstore.Config{DB: db, Dialect: sqlstore.SQLite, ReadOnly: inspection, Name: redact.URL(path)})
+	return (*store.Store)(s), err
 }
 
 type file struct {

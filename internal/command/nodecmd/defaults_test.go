@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 )
 
 func production(t *testing.T, args ...string) []string {
@@ -45,7 +46,7 @@ func TestAProductionNodeRunsAloneAndHasAStore(t *testing.T) {
 	if s.node.Cluster != nil {
 		t.Error("the node gossips without a key, so a development node can join it")
 	}
-	if s.node.Store == nil || filepath.Base(s.node.Store.Name()) != "ringfleet.db" {
+	if s.node.Store == nil || filepath.Base(testdb.SQL(s.node.Store).Name()) != "ringfleet.db" {
 		t.Errorf("the store is %v", s.node.Store)
 	}
 	if files, err := os.ReadDir("."); len(files) > 0 || err != nil {

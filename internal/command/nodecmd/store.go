@@ -13,10 +13,10 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/internal/sys/days"
 	"github.com/ringfleet/ringfleet/internal/sys/files/redact"
 	"github.com/ringfleet/ringfleet/internal/sys/files/textfile"
-	"github.com/ringfleet/ringfleet/store"
 	"github.com/ringfleet/ringfleet/store/postgres"
 	"github.com/ringfleet/ringfleet/store/sqlite"
 )
@@ -108,7 +108,7 @@ func (s *storeSettings) resolveSpool(node *ringfleet.Config, isLoneServer bool) 
 		// Other machines have replicas, and this disk may vanish with the node.
 	case s.stateDirectory != "":
 		node.SpoolDir = s.stateDirectory
-	case node.Store != nil && node.Store.Dialect() == store.PostgreSQL:
+	case node.Store != nil && (*sqlstore.Store)(node.Store).Dialect() == sqlstore.PostgreSQL:
 		node.SpoolDir, err = os.Getwd()
 	case node.Store == nil && isLoneServer: // for the key of tickets
 		node.SpoolDir, err = os.Getwd()

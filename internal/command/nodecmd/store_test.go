@@ -5,25 +5,26 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ringfleet/ringfleet/store"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
+	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 )
 
 func TestStoreSettings(t *testing.T) {
 	t.Chdir(t.TempDir())
-	for args, want := range map[string]store.Dialect{
+	for args, want := range map[string]sqlstore.Dialect{
 		"":                       0,
 		"--store off":            0,
-		"--history-retention 1h": store.SQLite,
-		"--store calls.db":       store.SQLite,
-		"--store postgres://user:hunter2@127.0.0.1:1/db": store.PostgreSQL,
+		"--history-retention 1h": sqlstore.SQLite,
+		"--store calls.db":       sqlstore.SQLite,
+		"--store postgres://user:hunter2@127.0.0.1:1/db": sqlstore.PostgreSQL,
 	} {
 		s, err := parse(strings.Fields(args), nil)
 		if err != nil {
 			t.Fatalf("%s: %v", args, err)
 		}
-		var got store.Dialect
+		var got sqlstore.Dialect
 		if s.node.Store != nil {
-			got = s.node.Store.Dialect()
+			got = testdb.SQL(s.node.Store).Dialect()
 			defer s.node.Store.Close()
 		}
 		var printed strings.Builder

@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/store"
 	"github.com/ringfleet/ringfleet/store/sqlite"
 )
 
@@ -28,7 +28,7 @@ type Backend struct {
 	MayInviteURL string        // allows every call
 	Secret       events.Secret // both URLs reject a request that is not signed with it
 	StoreFile    string        // the SQLite file of all nodes
-	Store        *store.Store
+	Store        *sqlstore.Store
 
 	server *httptest.Server
 
@@ -53,7 +53,8 @@ func Start(dir string) (*Backend, error) {
 		traces: map[invitation.ID]*Trace{}, asked: map[users]bool{},
 	}
 	var err error
-	b.Store, err = sqlite.Open(b.StoreFile)
+	opened, err := sqlite.Open(b.StoreFile)
+	b.Store = (*sqlstore.Store)(opened)
 	if err != nil {
 		return nil, err
 	}
@@ -128,7 +129,7 @@ func (b *Backend) ReadHistory(ctx context.Context) error {
 		t.Record = Record{}
 	}
 	b.mu.Unlock()
-	query := store.Query{Limit: 1000}
+	query := sqlstore.Query{Limit: 1000}
 	for {
 		page, err := b.Store.History(ctx, query)
 		if err != nil || len(page) == 0 {

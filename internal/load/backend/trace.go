@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/store"
 )
 
 // A Trace is what the back end has learned about one invitation. A run may have millions of traces, so a trace has a
@@ -30,7 +30,7 @@ type Account struct {
 	OneSided        bool // only events have this mark
 }
 
-// Record has the fields of a [store.Record] that the audit compares or prints.
+// Record has the fields of a [sqlstore.Record] that the audit compares or prints.
 type Record struct {
 	Account
 	Caller, Callee invitation.User
@@ -64,7 +64,7 @@ func (t *Trace) addEvent(m *events.Message) {
 	}
 }
 
-func recordOf(r *store.Record) Record {
+func recordOf(r *sqlstore.Record) Record {
 	a := Account{Outcome: r.Outcome.String(), Reason: r.Reason.String(), Estimated: r.Estimated}
 	if r.Call != nil {
 		a.CallReason = r.Call.Reason.String()

@@ -9,9 +9,9 @@ import (
 	"github.com/ringfleet/ringfleet/internal/peer/replica"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/internal/storage"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
-	"github.com/ringfleet/ringfleet/store"
 )
 
 // A deletion is kept wherever the calls are kept. In the table Log.deleted, the key of a user has the time up to which
@@ -57,7 +57,7 @@ func (l *Log) Delete(ctx context.Context, user invitation.User, device invitatio
 // findInMemory returns the user's missed calls among ids. A call may be in the result twice.
 func (l *Log) findInMemory(
 	ctx context.Context, user invitation.User, device invitation.Device, ids []invitation.ID,
-) (found []store.Position, err error) {
+) (found []sqlstore.Position, err error) {
 	if len(ids) == 0 {
 		return nil, nil
 	}
@@ -68,7 +68,7 @@ func (l *Log) findInMemory(
 		}
 		for _, c := range calls {
 			if slices.Contains(ids, c.ID) {
-				found = append(found, store.Position{Ended: c.Ended, ID: c.ID})
+				found = append(found, sqlstore.Position{Ended: c.Ended, ID: c.ID})
 			}
 		}
 	}

@@ -10,10 +10,10 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/store"
 )
 
 func TestDeletedOnAllDevicesWithoutAStore(t *testing.T) {
@@ -63,7 +63,7 @@ func TestDeletedAfterARestart(t *testing.T) {
 	testnode.Shutdown(t, node)
 
 	expectSeen(t, testnode.Dial(t, testnode.Start(t, config), client.Options{User: "bob"}))
-	if records, err := config.Store.History(t.Context(), store.Query{User: "bob"}); len(records) != 1 {
+	if records, err := testdb.SQL(config.Store).History(t.Context(), sqlstore.Query{User: "bob"}); len(records) != 1 {
 		t.Fatalf("the history has %+v, %v; want the deleted call", records, err)
 	}
 }

@@ -7,18 +7,18 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/node/replication"
 	"github.com/ringfleet/ringfleet/internal/peer/replica"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/store"
 )
 
 // This file keeps do-not-disturb in the store, so that it outlasts a restart of all nodes. Requests and calls use only
 // the table in memory. A row has the version of its entry, so the later change wins whenever a row and an entry are
 // merged.
 
-// Store is the part of *store.Store for do-not-disturb.
+// Store is the part of *sqlstore.Store for do-not-disturb.
 type Store interface {
-	PutDoNotDisturb(ctx context.Context, changes []store.DoNotDisturb) error
-	ListDoNotDisturb(ctx context.Context, after invitation.User, limit int) ([]store.DoNotDisturb, error)
+	PutDoNotDisturb(ctx context.Context, changes []sqlstore.DoNotDisturb) error
+	ListDoNotDisturb(ctx context.Context, after invitation.User, limit int) ([]sqlstore.DoNotDisturb, error)
 }
 
 // saver converts between the table and the store.
@@ -36,9 +36,9 @@ func (u *Users) SaveIn(in Store, self string) {
 }
 
 func (s *saver) write(ctx context.Context, batch []replica.Entry[string]) error {
-	rows := make([]store.DoNotDisturb, len(batch))
+	rows := make([]sqlstore.DoNotDisturb, len(batch))
 	for i, e := range batch {
-		rows[i] = store.DoNotDisturb{User: invitation.User(e.Key), Changed: time.Unix(0, int64(e.Version))}
+		rows[i] = sqlstore.DoNotDisturb{User: invitation.User(e.Key), Changed: time.Unix(0, int64(e.Version))}
 		if !e.Deleted {
 			rows[i].Until, rows[i].Response = e.Expires, e.Value
 		}

@@ -16,7 +16,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/saved"
-	"github.com/ringfleet/ringfleet/store"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 )
 
 const (
@@ -40,7 +40,7 @@ const (
 
 // Config is what [New] needs. All of it is required.
 type Config struct {
-	Store   store.Drafts
+	Store   sqlstore.Drafts
 	Homes   *homes.Host
 	Members saved.Members
 	// SameName means that an earlier process may have had this process's name in Members.

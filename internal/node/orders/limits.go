@@ -10,24 +10,24 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/node/replication"
 	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
-	"github.com/ringfleet/ringfleet/store"
 )
 
-func limitKind() kind[store.CallLimit] {
-	return kind[store.CallLimit]{
-		spec:     replication.Spec[*store.CallLimit]{Name: "limits", Encode: encodeLimit, Decode: decodeLimit},
+func limitKind() kind[sqlstore.CallLimit] {
+	return kind[sqlstore.CallLimit]{
+		spec:     replication.Spec[*sqlstore.CallLimit]{Name: "limits", Encode: encodeLimit, Decode: decodeLimit},
 		lifetime: call.OrderTime,
 		perUser:  maxPerUser,
-		header:   func(l *store.CallLimit) header { return header{l.User, l.ID.String(), l.At} },
-		compare:  func(a, b *store.CallLimit) int { return cmp.Compare(a.Version, b.Version) },
+		header:   func(l *sqlstore.CallLimit) header { return header{l.User, l.ID.String(), l.At} },
+		compare:  func(a, b *sqlstore.CallLimit) int { return cmp.Compare(a.Version, b.Version) },
 	}
 }
 
 // PutLimit remembers a new time limit for each user of its call. awaitCopy is as for [Orders.Put].
 func (s *Orders) PutLimit(users []invitation.User, o *call.OrderedLimit) (awaitCopy func(context.Context)) {
-	rows := make([]*store.CallLimit, len(users))
+	rows := make([]*sqlstore.CallLimit, len(users))
 	for i, user := range users {
 		rows[i] = limitRow(user, o, time.Now())
 	}
@@ -42,21 +42,21 @@ func (s *Orders) LimitsOf(user invitation.User) (all []call.StandingLimit) {
 	return all
 }
 
-func limitRow(user invitation.User, o *call.OrderedLimit, at time.Time) *store.CallLimit {
-	return &store.CallLimit{User: user, ID: o.ID, MaxTalk: o.Limit.MaxTalk, Version: o.Limit.Version, At: at}
+func limitRow(user invitation.User, o *call.OrderedLimit, at time.Time) *sqlstore.CallLimit {
+	return &sqlstore.CallLimit{User: user, ID: o.ID, MaxTalk: o.Limit.MaxTalk, Version: o.Limit.Version, At: at}
 }
 
-func orderedLimit(l *store.CallLimit) *call.OrderedLimit {
+func orderedLimit(l *sqlstore.CallLimit) *call.OrderedLimit {
 	return &call.OrderedLimit{ID: l.ID, Limit: call.Limit{MaxTalk: l.MaxTalk, Version: l.Version}}
 }
 
-func encodeLimit(l *store.CallLimit) ([]byte, error) {
+func encodeLimit(l *sqlstore.CallLimit) ([]byte, error) {
 	return proto.Marshal(&peerpb.StandingLimit{
 		User: string(l.User), Limit: peerwire.CallLimitMessage(orderedLimit(l)), AgeUs: time.Since(l.At).Microseconds(),
 	})
 }
 
-func decodeLimit(data []byte, inTransit time.Duration) (*store.CallLimit, error) {
+func decodeLimit(data []byte, inTransit time.Duration) (*sqlstore.CallLimit, error) {
 	var m peerpb.StandingLimit
 	if proto.Unmarshal(data, &m) != nil || m.GetAgeUs() < 0 {
 		return nil, errMalformed

@@ -14,15 +14,15 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/node/replication"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/store"
 )
 
 // Orders are the orders on one node. Create them with [New].
 type Orders struct {
-	hangUps   *table[store.Order]
-	limits    *table[store.CallLimit]
-	logouts   *table[store.Logout]
+	hangUps   *table[sqlstore.Order]
+	limits    *table[sqlstore.CallLimit]
+	logouts   *table[sqlstore.Logout]
 	wallClock func() time.Time
 }
 
@@ -37,7 +37,7 @@ func New(g *replication.Group, wallClock func() time.Time, d Directory) *Orders 
 }
 
 // SaveIn sets the store. Call it before the node receives requests. Without it, Start, Lost and Close do nothing.
-func (s *Orders) SaveIn(in *store.Store) {
+func (s *Orders) SaveIn(in *sqlstore.Store) {
 	s.hangUps.saveWith(in.PutOrders, in.Orders)
 	s.limits.saveWith(in.PutCallLimits, in.CallLimits)
 	s.logouts.saveWith(in.PutLogouts, in.Logouts)

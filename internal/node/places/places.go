@@ -16,10 +16,10 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/node/askback"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/internal/sys/fair"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
-	"github.com/ringfleet/ringfleet/store"
 )
 
 const (
@@ -36,8 +36,8 @@ var errStoreIsDown = errors.New("the store is down")
 
 // Config has the arguments of [New].
 type Config struct {
-	Store          *store.Store // nil if the node keeps no history
-	StoreIsDown    func() bool  // reports whether the last check of the store has failed
+	Store          *sqlstore.Store // nil if the node keeps no history
+	StoreIsDown    func() bool     // reports whether the last check of the store has failed
 	Nodes          *rpc.Nodes
 	AllowUndecided bool // a call rings without a place while the store is down
 	WallClock      func() time.Time

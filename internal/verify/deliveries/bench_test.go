@@ -16,6 +16,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/saved"
 	"github.com/ringfleet/ringfleet/internal/outbound/delivery"
 	"github.com/ringfleet/ringfleet/internal/storage"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/store"
 )
@@ -58,7 +59,7 @@ func BenchmarkRejectedTenth(b *testing.B) {
 	if os.Getenv("TEST_POSTGRES") != "" {
 		s = testdb.Open(b, testdb.StartPostgres(b).URL())
 	}
-	good := fillWithTenthBad(b, s.Backlog(saved.Line{Cluster: "calls", Sink: "hook"}))
+	good := fillWithTenthBad(b, testdb.SQL(s).Backlog(saved.Line{Cluster: "calls", Sink: "hook"}))
 	sink := &picky{sent: map[string]time.Time{}}
 	sink.isDead.Store(true)
 	stream, call := startAlone(b, s, sink), uint64(b.N)
@@ -93,7 +94,7 @@ func BenchmarkRejectedTenth(b *testing.B) {
 	}
 }
 
-func fillWithTenthBad(b *testing.B, backlog store.Backlog) (good int64) {
+func fillWithTenthBad(b *testing.B, backlog sqlstore.Backlog) (good int64) {
 	var batch []saved.Event
 	for i := range b.N {
 		e := newEvent(callEnded, uint64(i+1))
@@ -116,7 +117,7 @@ func fillWithTenthBad(b *testing.B, backlog store.Backlog) (good int64) {
 func startAlone(b *testing.B, s *store.Store, sink events.Sink) *delivery.Stream {
 	config := events.Config{Sinks: []events.SinkConfig{{Name: "hook", Sink: sink}}, Backlog: 2 * saved.DefaultEvents}
 	st := storage.New(storage.Config{
-		Store: s, Retention: 24 * time.Hour, Cluster: "calls", Events: config, WallClock: time.Now,
+		Store: testdb.SQL(s), Retention: 24 * time.Hour, Cluster: "calls", Events: config, WallClock: time.Now,
 		Logger: slog.New(slog.DiscardHandler), SpoolDir: b.TempDir(),
 	})
 	st.Start()

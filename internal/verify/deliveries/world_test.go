@@ -17,6 +17,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/saved"
 	"github.com/ringfleet/ringfleet/internal/outbound/delivery"
 	"github.com/ringfleet/ringfleet/internal/storage"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -112,11 +113,11 @@ func (w *world) start(node string, slip slip) *process {
 		w.t.Fatal(err)
 	}
 	config := storage.Config{
-		Store: p.store, Retention: 30 * 24 * time.Hour, Cluster: "calls", Deployment: "production",
+		Store: testdb.SQL(p.store), Retention: 30 * 24 * time.Hour, Cluster: "calls", Deployment: "production",
 		Events:    events.Config{Sinks: []events.SinkConfig{{Name: "hook", Sink: hook, Batch: w.batch}}},
 		WallClock: time.Now, Logger: slog.New(slog.DiscardHandler),
 	}
-	config.Node, config.SpoolDir = node, filepath.Dir(p.store.Name())
+	config.Node, config.SpoolDir = node, filepath.Dir(testdb.SQL(p.store).Name())
 	switch slip {
 	case withoutID:
 		config.Deployment = "made-by-the-node"
@@ -211,13 +212,13 @@ func (w *world) setOutage(a answer) { w.receiver.set(func() { w.receiver.outage 
 
 // records returns the calls that the history has.
 func (w *world) records() map[invitation.ID]bool {
-	found, q := map[invitation.ID]bool{}, store.Query{Limit: 1}
+	found, q := map[invitation.ID]bool{}, sqlstore.Query{Limit: 1}
 	for _, e := range w.emitted {
 		if e.event.Kind != invitation.EventEnded {
 			continue
 		}
 		q.ID = e.event.ID
-		records, err := w.nodes()[0].store.History(w.t.Context(), q)
+		records, err := testdb.SQL(w.nodes()[0].store).History(w.t.Context(), q)
 		if err != nil {
 			w.t.Fatal(err)
 		}

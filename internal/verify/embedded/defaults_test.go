@@ -19,10 +19,10 @@ import (
 	"github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/node/tuning"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/store"
 	"github.com/ringfleet/ringfleet/store/postgres"
 )
 
@@ -231,7 +231,7 @@ func TestANewStoreHasAHistoryAndAnOwner(t *testing.T) {
 				t.Errorf("%s: got %q", name, refusal)
 			}
 		}
-		if records, err := testdb.Open(t, path).History(t.Context(), store.Query{Limit: 9}); len(records) != 2 {
+		if records, err := testdb.SQL(testdb.Open(t, path)).History(t.Context(), sqlstore.Query{Limit: 9}); len(records) != 2 {
 			t.Errorf("the history has %d of production's 2 calls: %v", len(records), err)
 		}
 	})

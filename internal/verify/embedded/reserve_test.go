@@ -13,10 +13,10 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/store"
 )
 
 // brand is a back end that reserves one of two places in may-invite, and releases it at an event.
@@ -77,7 +77,7 @@ func withBrand(t *testing.T, config ringfleet.Config, test func(*testing.T, *bra
 	synctest.Test(t, func(t *testing.T) {
 		config.Store, config.HistoryRetention = testdb.SQLite(t), time.Hour
 		test(t, b, testnode.StartCluster(t, link.NetworkOptions{}, config, "a", "b"))
-		records, err := config.Store.History(t.Context(), store.Query{})
+		records, err := testdb.SQL(config.Store).History(t.Context(), sqlstore.Query{})
 		must(t, err)
 		for _, r := range records {
 			if r.Outcome == invitation.Forgotten {

@@ -13,6 +13,7 @@ import (
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/core/saved"
 	"github.com/ringfleet/ringfleet/internal/load/fleet"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/store"
@@ -163,7 +164,7 @@ func (l *ledger) awaitSaved() {
 
 // countSavedEvents counts the events in the backlog, without their repetitions.
 func (l *ledger) countSavedEvents(ctx context.Context) (int, error) {
-	page, err := l.store.Backlog(saved.Line{Cluster: "ringfleet", Sink: "webhook"}).
+	page, err := testdb.SQL(l.store).Backlog(saved.Line{Cluster: "ringfleet", Sink: "webhook"}).
 		Due(ctx, time.Now().Add(time.Hour), time.Time{}, []string{"nobody"}, 100_000)
 	distinct := map[string]bool{}
 	for _, e := range page {
@@ -214,7 +215,7 @@ func (l *ledger) compare(ctx context.Context) error {
 		}
 	}
 	for user, want := range l.talks {
-		records, err := l.store.History(ctx, store.Query{User: user})
+		records, err := testdb.SQL(l.store).History(ctx, sqlstore.Query{User: user})
 		if len(records) != 1 || records[0].Call == nil {
 			return errors.Join(err, fmt.Errorf("%s has the history %+v", user, records))
 		}

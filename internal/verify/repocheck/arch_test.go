@@ -185,7 +185,7 @@ var rules = []rule{
 		except: []string{
 			"loadtest/internal/generator/selfhost.go", "loadtest/internal/crowd/nodehost/node.go",
 			"loadtest/internal/crowd/nodehost/attach.go",
-			"loadtest/internal/chaos/owners.go", "store/unsent.go",
+			"loadtest/internal/chaos/owners.go", "internal/storage/sqlstore/unsent.go",
 		},
 		never: serverSide,
 		reason: "the load generator sees what a client sees, so it cannot cheat; only the files behind --self-host and " +

@@ -12,6 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/load/pushmock"
 	"github.com/ringfleet/ringfleet/internal/outbound/push/provider"
 	"github.com/ringfleet/ringfleet/internal/verify/stories/judge"
+	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/push"
 )
 
@@ -26,7 +27,7 @@ func (w *world) connectPushes(config *ringfleet.Config, p *process) {
 	config.Events.Links = &events.Links{Base: "https://ring.example", Key: make([]byte, 32)}
 	config.Push = push.Config{
 		Apps:  []push.App{{Name: pushApp, WebPush: &push.WebPush{Key: vapidKey(), Subject: "mailto:ops@example.com"}}},
-		Store: pushService{w.store, p},
+		Store: pushService{testdb.SQL(w.store), p},
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 	"github.com/ringfleet/ringfleet/store"
 )
@@ -28,10 +29,10 @@ func Quick(t testing.TB, path string) *store.Store {
 	}
 	defer plain.Close()
 	db := sql.OpenDB(cachingConnector{plain.Driver(), path})
-	const connections = 8 // see store.Config
+	const connections = 8 // see sqlstore.Config
 	db.SetMaxOpenConns(connections)
 	db.SetMaxIdleConns(connections)
-	s, err := store.New(store.Config{DB: db, Dialect: store.SQLite, Name: path})
+	s, err := sqlstore.New(sqlstore.Config{DB: db, Dialect: sqlstore.SQLite, Name: path})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -40,7 +41,7 @@ func Quick(t testing.TB, path string) *store.Store {
 			t.Error(err)
 		}
 	})
-	return s
+	return (*store.Store)(s)
 }
 
 // cachingConnector opens connections to an SQLite file that parse each query only once. Nodes repeat a few queries

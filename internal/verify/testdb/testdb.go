@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/store"
 	"github.com/ringfleet/ringfleet/store/postgres"
 	"github.com/ringfleet/ringfleet/store/sqlite"
@@ -36,3 +37,6 @@ func Open(t testing.TB, location string) *store.Store {
 	})
 	return s
 }
+
+// SQL returns a store with the methods that a node uses.
+func SQL(s *store.Store) *sqlstore.Store { return (*sqlstore.Store)(s) }

@@ -1,0 +1,202 @@
+package sqlstore_test
+
+import (
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/core/saved"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
+	"github.com/ringfleet/ringfleet/internal/verify/testdb"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// ring returns the question about an invitation of alice to bob.
+func ring(name string) *invitation.Question {
+	return &invitation.Question{Caller: "alice", Callee: "bob", ID: invitation.NewID("alice", "phone", name)}
+}
+
+func acme(places int) *invitation.Decision {
+	return &invitation.Decision{Allow: true, Places: invitation.Places{Key: "acme", Max: places}}
+}
+
+func takesPlace(t testing.TB, s *sqlstore.Store, q *invitation.Question, places int, at time.Time) bool {
+	t.Helper()
+	ok, _, err := s.TakePlace(t.Context(), q, acme(places), at)
+	must(t, err)
+	return ok
+}
+
+func testPlacesOfCalls(t *testing.T, d database) {
+	s := d.open(t)
+	team := func(name string) *invitation.Question {
+		q := ring(name)
+		q.Group = "support"
+		return q
+	}
+	into := func(call, name string) *invitation.Question {
+		q := ring(name)
+		q.Call = &invitation.Roster{ID: ring(call).ID}
+		return q
+	}
+	for _, step := range []struct {
+		what string
+		q    *invitation.Question
+		want bool
+	}{
+		{"a team's first ring", team("t1"), true},
+		{"an open call's first ring", into("open", "o1"), true},
+		{"a third call", ring("third"), false},
+		{"a repeated question", team("t1"), true},
+		{"the team's second ring", team("t2"), true},
+		{"the open call's second ring", into("open", "o2"), true},
+		{"an add to the team's call", into("t2", "add"), true},
+		{"an add to a call without a place", into("third", "stray"), false},
+	} {
+		same(t, step.what, takesPlace(t, s, step.q, 2, after(0)), step.want)
+	}
+	same(t, "a slow ring of the team", takesPlace(t, s, team("t3"), 2, after(30)), true)
+	same(t, "a later call with the team's name", takesPlace(t, s, team("t4"), 2, after(31)), false)
+	other := &invitation.Decision{Places: invitation.Places{Key: "acme\x00'", Max: 1}}
+	ok, _, err := s.TakePlace(t.Context(), ring("third"), other, after(0))
+	must(t, err)
+	same(t, "a call of another key", ok, true)
+	same(t, "after the number was raised", takesPlace(t, s, ring("third"), 3, after(0)), true)
+	same(t, "after the number was lowered", takesPlace(t, s, ring("fourth"), 1, after(0)), false)
+}
+
+func testPlacesAreFreed(t *testing.T, d database) {
+	s := d.open(t)
+	accepted := func(name string) *protocol.Event { return ended(name, "alice", "bob", invitation.Accepted, 0) }
+	inGroup := func(e *protocol.Event, first string) *protocol.Event {
+		e.GroupCall = &protocol.GroupCall{ID: ring(first).ID, Caller: "alice", Callee: "bob"}
+		return e
+	}
+	putDraft := func(e *protocol.Event) {
+		d := saved.Draft{Key: saved.DraftKey{Subject: saved.SubjectOf(e)}, Event: e, Taken: time.Now()}
+		must(t, process(s, "a.1").Put(t.Context(), []saved.Draft{d}))
+	}
+	for _, c := range []struct {
+		name    string
+		happens func(name string)
+		maxTalk time.Duration
+		at      int // seconds after the outcome
+		free    bool
+	}{
+		{name: "ringing", happens: func(string) {}, at: 600},
+		{name: "refused", free: true, happens: func(n string) { add(t, s, ended(n, "alice", "bob", invitation.Refused, 0)) }},
+		{name: "just answered", at: 59, happens: func(n string) { add(t, s, accepted(n)) }},
+		{name: "invitations alone", at: 61, free: true, happens: func(n string) { add(t, s, accepted(n)) }},
+		{name: "within its time limit", at: 599, maxTalk: 10 * time.Minute, happens: func(n string) { add(t, s, accepted(n)) }},
+		{name: "talking", at: 36_000, happens: func(n string) {
+			add(t, s, accepted(n))
+			putDraft(callEnded(accepted(n), 5, false))
+		}},
+		{name: "ended before its outcome", free: true, happens: func(n string) { add(t, s, callEnded(accepted(n), 5, false)) }},
+		{name: "ended as a group", free: true, happens: func(n string) {
+			add(t, s, accepted(n), inGroup(callEnded(accepted(n), 5, false), n))
+		}},
+		{name: "added to a long call", at: 36_000, happens: func(n string) {
+			add(t, s, inGroup(accepted(n), "long"))
+			putDraft(callEnded(accepted("long"), 5, false))
+		}},
+		{name: "added to a call that has ended", free: true, happens: func(n string) {
+			add(t, s, inGroup(accepted(n), "short"), inGroup(callEnded(accepted("short"), 5, false), "short"))
+		}},
+	} {
+		one := &invitation.Decision{MaxTalk: c.maxTalk, Places: invitation.Places{Key: c.name, Max: 1}}
+		_, _, err := s.TakePlace(t.Context(), ring(c.name), one, after(-3))
+		must(t, err)
+		c.happens(c.name)
+		free, _, err := s.TakePlace(t.Context(), ring("next"), one, after(c.at))
+		must(t, err)
+		same(t, c.name+": the place is free", free, c.free)
+	}
+}
+
+func testUnknownPlaces(t *testing.T, d database) {
+	s, first := d.open(t), ring("first")
+	unknownAt := func(at int) []invitation.ID {
+		_, unknown, err := s.TakePlace(t.Context(), ring("second"), acme(1), after(at))
+		must(t, err)
+		return unknown
+	}
+	takesPlace(t, s, first, 1, after(0))
+	same(t, "while the call may still begin", len(unknownAt(4)), 0)
+	same(t, "later", unknownAt(5), []invitation.ID{first.ID})
+	same(t, "just after a lookup", len(unknownAt(6)), 0)
+
+	takesPlace(t, s, first, 1, after(6))
+	must(t, s.ReleasePlaces(t.Context(), "acme", []invitation.ID{first.ID}, after(5)))
+	same(t, "after the caller has repeated the call", takesPlace(t, s, ring("second"), 1, after(7)), false)
+	must(t, s.ReleasePlaces(t.Context(), "acme", []invitation.ID{first.ID}, after(11)))
+	same(t, "after the release", takesPlace(t, s, ring("second"), 1, after(11)), true)
+}
+
+func testConcurrentPlaces(t *testing.T, d database) {
+	nodes := []*sqlstore.Store{d.open(t), d.open(t), d.open(t)}
+	var allowed atomic.Int32
+	var calls sync.WaitGroup
+	for i := range 60 {
+		calls.Go(func() {
+			ok, _, err := nodes[i%3].TakePlace(t.Context(), ring(fmt.Sprint(i)), acme(7), after(0))
+			if err != nil {
+				t.Error(err)
+			}
+			if ok {
+				allowed.Add(1)
+			}
+		})
+	}
+	calls.Wait()
+	same(t, "calls", allowed.Load(), 7)
+}
+
+func testExpiredPlaces(t *testing.T, d database) {
+	s, talking := d.open(t), draft("kim")
+	e := talking.Event
+	takesPlace(t, s, ring("lost"), 2, after(0))
+	takesPlace(t, s, &invitation.Question{ID: e.ID, Caller: e.Caller, Callee: e.Callee}, 2, after(0))
+	must(t, process(s, "a.1").Put(t.Context(), []saved.Draft{talking}))
+	rowsAt := func(at int) string {
+		must(t, s.Expire(t.Context(), after(at), 0))
+		return fmt.Sprint(d.count(t, "ringfleet_places"), d.count(t, "ringfleet_place_keys"))
+	}
+	same(t, "after an hour", rowsAt(3_600), "2 1")
+	same(t, "after two hours", rowsAt(7_200), "1 1")
+	add(t, s, callEnd("kim", invitation.CallHungUp, 1))
+	same(t, "after the last call", rowsAt(7_200), "0 0")
+}
+
+// BenchmarkPlaces measures the calls of one key that has 10,000 calls, with and without room for more.
+func BenchmarkPlaces(b *testing.B) {
+	const calls = 10_000
+	databases := map[string]func() *sqlstore.Store{
+		"sqlite":   func() *sqlstore.Store { return testdb.SQL(testdb.SQLite(b)) },
+		"postgres": func() *sqlstore.Store { return testdb.SQL(testdb.Open(b, testdb.StartPostgres(b).NewURL(b))) },
+	}
+	for name, open := range databases {
+		s, next := open(), 0
+		take := func(b *testing.B, places int, at time.Time) {
+			next++
+			takesPlace(b, s, ring(fmt.Sprint(next)), places, at)
+		}
+		for range calls {
+			take(b, calls, after(0))
+			add(b, s, ended(fmt.Sprint(next), "alice", "bob", invitation.Accepted, 1_000_000))
+		}
+		b.Run(name+"/recount", func(b *testing.B) {
+			for b.Loop() {
+				take(b, calls, after(next-calls))
+			}
+		})
+		b.Run(name+"/room", func(b *testing.B) {
+			for b.Loop() {
+				take(b, 100*calls, after(0))
+			}
+		})
+	}
+}
