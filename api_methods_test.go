@@ -86,30 +86,3 @@ func TestAPIMethods(t *testing.T) {
 		t.Errorf("api_methods.go is out of date (%v): go test . -run TestAPIMethods -update", err)
 	}
 }
-
-// TestAliasesShowTheirMembers checks that the comment of an alias names its methods and fields, because go doc does not
-// follow an alias.
-func TestAliasesShowTheirMembers(t *testing.T) {
-	documented := parseTypes(t, ".")
-	for _, typ := range []reflect.Type{
-		reflect.TypeFor[ringfleet.Transport](), reflect.TypeFor[ringfleet.Attachment](),
-		reflect.TypeFor[ringfleet.AttachOptions](), reflect.TypeFor[ringfleet.ConnectionEvent](),
-	} {
-		name := typ.Name()
-		var members []string
-		if typ.Kind() == reflect.Struct {
-			for field := range typ.Fields() {
-				members = append(members, field.Name)
-			}
-			typ = reflect.PointerTo(typ)
-		}
-		for method := range typ.Methods() {
-			members = append(members, method.Name)
-		}
-		for _, member := range members {
-			if token.IsExported(member) && !strings.Contains(documented[name].Doc, "\t"+member) {
-				t.Errorf("the comment of %s does not list %s", name, member)
-			}
-		}
-	}
-}

@@ -263,3 +263,18 @@ type Outcome struct {
 	Reason       invitation.Reason
 	Duration     time.Duration // from the send to the outcome
 }
+
+// ConnectionEvent tells [Config.OnConnection] that a device has logged in, or that its connection has ended.
+type ConnectionEvent struct {
+	User   invitation.User
+	Device invitation.Device
+	// Session is the Session of the connection's auth.Identity.
+	Session string
+	// Connection is the same in both events of a connection, and unique on this node. A device that reconnects can have
+	// two connections for a while, and their events can come in any order.
+	Connection uint64
+	// Connected is true after the login, and false after the end.
+	Connected bool
+	// End is the reason for which the node has closed the connection. It is 0 if the connection was lost.
+	End invitation.End
+}

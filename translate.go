@@ -1,6 +1,7 @@
 package ringfleet
 
 import (
+	"context"
 	"reflect"
 	"slices"
 
@@ -31,7 +32,7 @@ func init() {
 func (c Config) gateway() gateway.Config {
 	g := gateway.Config{
 		Node: c.Name, Timers: c.Timers, Logger: c.Logger, WallClock: c.WallClock,
-		Authenticator: c.Authenticator, Refresh: c.Refresh, OnConnection: c.OnConnection, Limits: c.Limits,
+		Authenticator: c.Authenticator, Refresh: c.Refresh, OnConnection: c.onConnection(), Limits: c.Limits,
 		MayInvite: c.MayInvite, Decide: c.Decide, MaySee: c.MaySee, HookTimeout: c.HookTimeout,
 		AllowUndecided: c.AllowUndecided, PeerMessages: c.PeerMessages, Origins: c.Origins,
 		MaxConnections: c.MaxConnections, MaxPerAddress: c.MaxConnectionsPerAddress,
@@ -132,4 +133,12 @@ func outcomeOf(s homes.Stage) Outcome {
 		ChannelID: terms.ChannelID, Outcome: v.Outcome, Local: state, LocalCode: code, Reason: reason,
 		Duration: s.Now.Sub(s.Sent),
 	}
+}
+
+// onConnection returns OnConnection as the gateway calls it, or nil.
+func (c Config) onConnection() func(context.Context, gateway.ConnectionEvent) {
+	if c.OnConnection == nil {
+		return nil
+	}
+	return func(ctx context.Context, e gateway.ConnectionEvent) { c.OnConnection(ctx, ConnectionEvent(e)) }
 }

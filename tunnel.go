@@ -5,6 +5,7 @@ import (
 	"net/netip"
 
 	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/gateway/tunnels"
 )
 
@@ -39,8 +40,8 @@ func (n *Node) NewTunnelServer(options TunnelOptions) *TunnelServer {
 	if options.Send == nil {
 		panic("ringfleet: NewTunnelServer: TunnelOptions.Send is nil")
 	}
-	attach := func(transport Transport) (*Attachment, error) {
-		return n.node.Attach(transport, AttachOptions{Address: options.Address}, options.Identify)
+	attach := func(transport gateway.Transport) (*gateway.Attachment, error) {
+		return n.node.Attach(transport, gateway.AttachOptions{Address: options.Address}, options.Identify)
 	}
 	config := tunnels.Config{Send: options.Send, Move: options.Move, Attach: attach, Log: n.config.Logger}
 	return &TunnelServer{tunnels.New(config)}

@@ -13,18 +13,18 @@ import (
 // instantNode answers every call at once, within Say, and does not allocate: benchmarks count the client's allocations
 // only.
 type instantNode struct {
-	receiver Receiver
+	receiver wire.Receiver
 	answer   protocol.Answer
 	notices  [4]protocol.Notice
 	downs    [4]protocol.Down
 }
 
 func (i *instantNode) Dial(_ context.Context, _ invitation.Login, receiver Receiver) (Link, error) {
-	i.receiver = receiver
+	i.receiver = wire.ReceiverOf(receiver)
 	for n := range i.downs {
 		i.downs[n] = protocol.Down{Notice: &i.notices[n]}
 	}
-	receiver.Receive(protocol.Down{Welcome: &protocol.Welcome{Stamp: 1}})
+	wire.ReceiverOf(receiver).Receive(protocol.Down{Welcome: &protocol.Welcome{Stamp: 1}})
 	return i, nil
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -65,15 +66,15 @@ func (h *handset) Dial(ctx context.Context, login invitation.Login, r client.Rec
 	if h.offline.Load() {
 		return nil, errors.New("no network")
 	}
-	link, err := h.x.node.Dial(ctx, login, handsetReceiver{r, h})
+	link, err := h.x.node.Dial(ctx, login, handsetReceiver{wire.ReceiverOf(r), h})
 	if err != nil {
 		return nil, err
 	}
-	return handsetLink{link, h}, nil
+	return handsetLink{wire.LinkOf(link), h}, nil
 }
 
 type handsetReceiver struct {
-	client.Receiver
+	wire.Receiver
 
 	h *handset
 }
@@ -86,7 +87,7 @@ func (r handsetReceiver) Receive(down protocol.Down) {
 }
 
 type handsetLink struct {
-	client.Link
+	wire.Link
 
 	h *handset
 }

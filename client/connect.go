@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -27,7 +28,7 @@ type connection struct {
 	c *Client
 
 	// Guarded by the client's mutex.
-	link     Link                // nil while dialing
+	link     wire.Link           // nil while dialing
 	out      *batch[protocol.Up] // messages to send; nil: none
 	attempt  *attempt            // nil after the attempt to connect
 	since    time.Duration       // when the Welcome came
@@ -57,7 +58,7 @@ type attempt struct {
 	newToken bool  // the token came from the application, so the next attempt may get a different token
 }
 
-// Receive implements [Receiver].
+// Receive implements [wire.Receiver].
 func (conn *connection) Receive(down protocol.Down) {
 	c := conn.c
 	c.mu.Lock()
@@ -87,7 +88,7 @@ func (conn *connection) Receive(down protocol.Down) {
 	}
 }
 
-// Lost implements [Receiver].
+// Lost implements [wire.Receiver].
 func (conn *connection) Lost(err error) {
 	conn.c.mu.Lock()
 	defer conn.c.unlockAndFlush()
@@ -206,7 +207,7 @@ func (c *Client) connect(ctx context.Context, a *attempt) error {
 
 	link, err := c.carrier.Dial(context.WithValue(ctx, connectionKey{}, conn), login, conn)
 	if err == nil {
-		conn.awaitWelcome(ctx, link)
+		conn.awaitWelcome(ctx, wire.LinkOf(link))
 	}
 	c.mu.Lock()
 	defer c.unlockAndFlush()
@@ -232,7 +233,7 @@ func (c *Client) connect(ctx context.Context, a *attempt) error {
 
 // awaitWelcome adopts the link, and waits until the Welcome has come, the connection has failed, or the attempt's ctx
 // ends.
-func (conn *connection) awaitWelcome(ctx context.Context, link Link) {
+func (conn *connection) awaitWelcome(ctx context.Context, link wire.Link) {
 	c := conn.c
 	c.mu.Lock()
 	conn.link = link
@@ -449,7 +450,7 @@ func (c *Client) survivesRefusal(ctx context.Context, a *attempt, err error) boo
 	return false
 }
 
-var _ Receiver = (*connection)(nil)
+var _ wire.Receiver = (*connection)(nil)
 
 func wholeSeconds(d time.Duration) uint16 {
 	return uint16(min((max(d, 0)+time.Second-1)/time.Second, math.MaxUint16))

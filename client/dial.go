@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"slices"
 	"time"
 )
@@ -16,7 +17,7 @@ const (
 // open opens a WebSocket to the node that answers first. It tries each URL once. If the client is urgent, open dials
 // the same URLs again while no dial is answered, because a load balancer may then choose another node. The error is the
 // most useful one of all dials.
-func (s *WebSocket) open(ctx context.Context, receiver Receiver, urgent bool) (*socket, error) {
+func (s *WebSocket) open(ctx context.Context, receiver wire.Receiver, urgent bool) (*socket, error) {
 	type result struct {
 		socket *socket
 		err    error

@@ -15,7 +15,7 @@ import (
 // limits or checks.
 type fakeNode struct {
 	mu      sync.Mutex
-	devices map[invitation.User]client.Receiver
+	devices map[invitation.User]wire.Receiver
 	calls   map[invitation.ID]*fakeCall
 	queue   []func() // messages to send, in order
 	sending bool
@@ -30,7 +30,7 @@ type fakeCall struct {
 }
 
 func newFakeNode() *fakeNode {
-	return &fakeNode{devices: map[invitation.User]client.Receiver{}, calls: map[invitation.ID]*fakeCall{}}
+	return &fakeNode{devices: map[invitation.User]wire.Receiver{}, calls: map[invitation.ID]*fakeCall{}}
 }
 
 type fakeLink struct {
@@ -41,7 +41,7 @@ type fakeLink struct {
 
 func (n *fakeNode) Dial(_ context.Context, login invitation.Login, receiver client.Receiver) (client.Link, error) {
 	n.mu.Lock()
-	n.devices[login.User] = receiver
+	n.devices[login.User] = wire.ReceiverOf(receiver)
 	n.send(login.User, protocol.Down{Welcome: &protocol.Welcome{Stamp: 1}})
 	n.unlockAndSend()
 	return &fakeLink{n, login.User, login.Device}, nil

@@ -23,7 +23,7 @@ type scriptedNode struct {
 
 type scriptedLink struct {
 	node     *scriptedNode
-	receiver Receiver
+	receiver wire.Receiver
 	mu       sync.Mutex
 	sent     []protocol.Up
 	sendErr  error
@@ -39,13 +39,13 @@ func (s *scriptedNode) Dial(_ context.Context, login invitation.Login, receiver 
 		s.mu.Unlock()
 		return nil, err
 	}
-	l := &scriptedLink{node: s, receiver: receiver}
+	l := &scriptedLink{node: s, receiver: wire.ReceiverOf(receiver)}
 	s.links = append(s.links, l)
 	s.stamp++
 	stamp, mute := s.stamp, s.noWelcome
 	s.mu.Unlock()
 	if !mute {
-		receiver.Receive(protocol.Down{Welcome: &protocol.Welcome{Stamp: stamp}})
+		wire.ReceiverOf(receiver).Receive(protocol.Down{Welcome: &protocol.Welcome{Stamp: stamp}})
 	}
 	return l, nil
 }

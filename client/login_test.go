@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -55,7 +56,7 @@ func TestLoginEndsWithTheAnswer(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				const dialTime = 2 * time.Second
 				c := New(dialFunc(func(ctx context.Context, login invitation.Login, r Receiver) (Link, error) {
-					time.AfterFunc(after, func() { r.Receive(answer) })
+					time.AfterFunc(after, func() { wire.ReceiverOf(r).Receive(answer) })
 					if err := wait(ctx, dialTime); err != nil {
 						return nil, err
 					}

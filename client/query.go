@@ -63,7 +63,7 @@ func untilAvailable[A any](ctx context.Context, query func() (A, error)) (none A
 }
 
 // awaitLink returns the link of the client's connection. While the client reconnects it waits for one.
-func (c *Client) awaitLink(ctx context.Context) (Link, error) {
+func (c *Client) awaitLink(ctx context.Context) (wire.Link, error) {
 	for {
 		c.mu.Lock()
 		if err := c.sessionError(); err != nil {
@@ -97,7 +97,7 @@ var errQueryLost = errors.New("client: the connection was lost before a query wa
 // queryInterval is how often an unanswered query is repeated on its connection.
 const queryInterval = 3 * time.Second
 
-// Request implements [Link].
+// Request implements [wire.Link].
 func (l *socket) Request(ctx context.Context, body wire.RequestBody) (wire.ReplyBody, error) {
 	limit := int(l.nodeInfo().MaxPresence)
 	if q, ok := body.(wire.PresenceQuery); ok && limit > 0 && len(q.Users) > limit {

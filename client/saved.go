@@ -12,7 +12,7 @@ import (
 //
 // The promises of the contract depend on what the device has said. So only one client may have the call at a time, and
 // the saved state must include each confirmation that the earlier client has sent: save after [Client.Close], or before
-// each [Link.Say].
+// each message to the node.
 type Saved struct {
 	Stamp              uint64 // of the client's last Welcome
 	Key                string // of the invitation, or of the group

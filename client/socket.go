@@ -28,12 +28,12 @@ const (
 	closeTimeout = time.Second      // how long writing the close frame may take
 )
 
-// socket is a [Link] over one WebSocket connection.
+// socket is a [wire.Link] over one WebSocket connection.
 type socket struct {
 	carrier  *WebSocket
 	codec    wire.Codec
 	conn     net.Conn
-	receiver Receiver
+	receiver wire.Receiver
 	owner    *connection     // gets the pongs; nil: a Client did not dial
 	user     invitation.User // of the login
 	liveness
@@ -62,7 +62,7 @@ type socket struct {
 
 var errWriteQueueFull = errors.New("client: the write queue is full: the node does not read")
 
-func newSocket(carrier *WebSocket, conn net.Conn, early *bufio.Reader, receiver Receiver) *socket {
+func newSocket(carrier *WebSocket, conn net.Conn, early *bufio.Reader, receiver wire.Receiver) *socket {
 	l := &socket{
 		carrier: carrier, codec: carrier.codec(), conn: conn, receiver: receiver,
 		state: ws.StateClientSide, pingAfter: positive(carrier.PingAfter, 30*time.Second),
@@ -76,7 +76,7 @@ func newSocket(carrier *WebSocket, conn net.Conn, early *bufio.Reader, receiver 
 	return l
 }
 
-// Say implements [Link].
+// Say implements [wire.Link].
 func (l *socket) Say(up protocol.Up) error {
 	return l.sendFrame(wire.ClientFrame{Up: up})
 }
@@ -170,7 +170,7 @@ func (l *socket) flush() {
 	}
 }
 
-// Close implements [Link]. It does not wait: queued frames are still written.
+// Close implements [wire.Link]. It does not wait: queued frames are still written.
 func (l *socket) Close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -50,7 +50,7 @@ func (t *Tunneled) Dial(ctx context.Context, login invitation.Login, receiver Re
 		if err != nil {
 			return nil, fmt.Errorf("client: open a tunnel: %w", err)
 		}
-		return newSocket(&t.settings, startBridge(tunnel, t.settings.codec()), nil, receiver), nil
+		return newSocket(&t.settings, startBridge(tunnel, t.settings.codec()), nil, wire.ReceiverOf(receiver)), nil
 	})
 }
 

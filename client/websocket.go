@@ -127,7 +127,8 @@ func (s *WebSocket) Dial(ctx context.Context, login invitation.Login, receiver R
 	if s.urlError != nil {
 		return nil, setupError{s.urlError}
 	}
-	return s.logIn(ctx, login, func() (*socket, error) { return s.open(ctx, receiver, connectionOf(ctx).urgent()) })
+	open := func() (*socket, error) { return s.open(ctx, wire.ReceiverOf(receiver), connectionOf(ctx).urgent()) }
+	return s.logIn(ctx, login, open)
 }
 
 // logIn gets a token, opens a socket, and sends the login on it.
@@ -199,7 +200,7 @@ func (s *WebSocket) fitLogin(l *wire.Login) {
 }
 
 // connect opens a WebSocket to one node.
-func (s *WebSocket) connect(ctx context.Context, address string, receiver Receiver) (*socket, error) {
+func (s *WebSocket) connect(ctx context.Context, address string, receiver wire.Receiver) (*socket, error) {
 	var refused refusal
 	dialer := ws.Dialer{
 		Protocols:     []string{s.codec().Subprotocol()},

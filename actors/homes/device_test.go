@@ -12,12 +12,13 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/session"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// mute is a device that the test controls step by step. It implements client.Receiver.
+// mute is a device that the test controls step by step. It implements wire.Receiver.
 type mute struct {
-	client.Link
+	wire.Link
 	t       *testing.T
 	mu      sync.Mutex
 	stamp   uint64
@@ -25,7 +26,7 @@ type mute struct {
 	notices []protocol.Notice
 }
 
-// Receive implements client.Receiver.
+// Receive implements wire.Receiver.
 func (m *mute) Receive(down protocol.Down) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -39,7 +40,7 @@ func (m *mute) Receive(down protocol.Down) {
 	}
 }
 
-// Lost implements client.Receiver.
+// Lost implements wire.Receiver.
 func (*mute) Lost(error) {}
 
 func (n *node) mute(login invitation.Login) *mute {
@@ -49,7 +50,7 @@ func (n *node) mute(login invitation.Login) *mute {
 	if err != nil {
 		n.world.t.Fatal(err)
 	}
-	m.Link = link
+	m.Link = wire.LinkOf(link)
 	synctest.Wait()
 	return m
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/home"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/session"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -123,7 +124,7 @@ func TestPresence(t *testing.T) {
 			t.Fatal(err)
 		}
 		synctest.Wait()
-		if err := link.Say(protocol.Up{Logout: true}); err != nil {
+		if err := wire.LinkOf(link).Say(protocol.Up{Logout: true}); err != nil {
 			t.Error(err)
 		}
 		synctest.Wait()
@@ -133,7 +134,7 @@ func TestPresence(t *testing.T) {
 	})
 }
 
-// told is a client.Receiver that passes each message to a function.
+// told is a wire.Receiver that passes each message to a function.
 type told func(protocol.Down)
 
 func (f told) Receive(down protocol.Down) { f(down) }
@@ -201,7 +202,7 @@ func TestLoginDuringAStandstill(t *testing.T) {
 	})
 }
 
-// hears is a client.Receiver that records only how the connection ends.
+// hears is a wire.Receiver that records only how the connection ends.
 type hears func(error)
 
 func (hears) Receive(protocol.Down) {}
@@ -220,7 +221,7 @@ func TestWordsAreNotLost(t *testing.T) {
 			word := invitation.Word{
 				Kind: invitation.WordSeen, ID: invitation.NewID("alice", "a", strconv.Itoa(i)), Side: invitation.Callee,
 			}
-			if err := link.Say(protocol.Up{Word: &word}); err != nil {
+			if err := wire.LinkOf(link).Say(protocol.Up{Word: &word}); err != nil {
 				t.Errorf("word %d: %v", i, err)
 				break
 			}
@@ -231,7 +232,7 @@ func TestWordsAreNotLost(t *testing.T) {
 	})
 }
 
-// reads is a client.Receiver that blocks until the channel is closed.
+// reads is a wire.Receiver that blocks until the channel is closed.
 type reads chan struct{}
 
 func (r reads) Receive(protocol.Down) { <-r }

@@ -64,7 +64,7 @@ type conn struct {
 	node     *node
 	number   uint64
 	device   facts.Device
-	receiver client.Receiver
+	receiver wire.Receiver
 }
 
 // sleep lets time pass and waits until all resulting work is done, so the caller may read what other goroutines have
@@ -289,21 +289,21 @@ func (n *node) Dial(_ context.Context, login invitation.Login, receiver client.R
 	}
 	n.mu.Lock()
 	n.last++
-	c := &conn{n, n.last, facts.Device{User: login.User, Name: login.Device}, receiver}
+	c := &conn{n, n.last, facts.Device{User: login.User, Name: login.Device}, wire.ReceiverOf(receiver)}
 	n.conns[c.number] = c
 	n.mu.Unlock()
 	return c, n.host.Connect(c.number, 0, &login)
 }
 
-// Say implements client.Link.
+// Say implements wire.Link.
 func (c *conn) Say(up protocol.Up) error { return c.node.host.FromDevice(c.device, c.number, up) }
 
-// Request implements client.Link.
+// Request implements wire.Link.
 func (*conn) Request(context.Context, wire.RequestBody) (wire.ReplyBody, error) {
 	return nil, errors.ErrUnsupported
 }
 
-// Close implements client.Link.
+// Close implements wire.Link.
 func (c *conn) Close() error {
 	c.node.mu.Lock()
 	_, open := c.node.conns[c.number]

@@ -24,31 +24,17 @@ import (
 // the WebSocket header to each frame that enters the conn, and removes it from each frame that leaves. An empty frame
 // stands for a ping or a pong.
 
-// Transport carries frames to a device, over a connection that belongs to the program. Its methods may be called
-// before Attach has returned.
+// Transport carries frames to a device. The type of this name in package ringfleet has the rules for its methods.
 type Transport interface {
-	// Send sends a frame, which it may keep. It is called by one goroutine at a time, and may block until ctx is done.
-	// Further frames wait meanwhile, up to the limits of [Config]. An error ends the attachment.
-	//
-	// An empty frame is a ping, which the device answers with an empty frame. Pass both on like any other frame.
 	Send(ctx context.Context, frame []byte) error
-	// Close is called once, when the attachment has ended. A Send that is blocked may not have returned yet. end is 0 if
-	// the program has closed the attachment, or if Send has failed before its deadline.
-	//
-	// With [invitation.EndShutdown] the device should move to another node, so close its connection. In all other cases
-	// it is enough to tell the device.
 	Close(end invitation.End)
 }
 
-// AttachOptions describe the device of [Gateway.Attach].
+// AttachOptions describe the device of [Gateway.Attach]. The type of this name in package ringfleet explains the fields.
 type AttachOptions struct {
-	// Identity is the user whom the program has authenticated. Its Expires is required. If it is nil, the Authenticator
-	// checks the device's token instead.
 	Identity *auth.Identity
-	// Binary selects protobuf's binary encoding. The default is JSON, which all SDKs support.
-	Binary bool
-	// Address is the device's address, for the limits of an address. By default those limits do not apply.
-	Address netip.Addr
+	Binary   bool
+	Address  netip.Addr
 }
 
 // Attachment is a device's connection through a [Transport]. It has no goroutine while it is idle. Its methods are safe

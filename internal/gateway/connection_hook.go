@@ -6,19 +6,15 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// ConnectionEvent tells [Config.OnConnection] that a device has logged in, or that its connection has ended.
+// ConnectionEvent is the argument of [Config.OnConnection]. The type of this name in package ringfleet explains the
+// fields.
 type ConnectionEvent struct {
-	User   invitation.User
-	Device invitation.Device
-	// Session is the Session of the connection's auth.Identity.
-	Session string
-	// Connection is the same in both events of a connection, and unique on this node. A device that reconnects can have
-	// two connections for a while, and their events can come in any order.
+	User       invitation.User
+	Device     invitation.Device
+	Session    string
 	Connection uint64
-	// Connected is true after the login, and false after the end.
-	Connected bool
-	// End is the reason for which the node has closed the connection. It is 0 if the connection was lost.
-	End invitation.End
+	Connected  bool
+	End        invitation.End
 }
 
 // reportLocked calls Config.OnConnection for a device that was welcomed. Holding mu keeps the two events in order.

@@ -14,6 +14,7 @@ import (
 	peers "github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
@@ -31,7 +32,7 @@ func (b *breakable) Dial(ctx context.Context, login invitation.Login, receiver c
 	return b.Carrier.Dial(ctx, login, receiver)
 }
 
-func (b *breakable) lose() { b.receiver.Load().(client.Receiver).Lost(nil) }
+func (b *breakable) lose() { b.receiver.Load().(wire.Receiver).Lost(nil) }
 
 // TestBusy: bob is busy, over WebSockets in both encodings and in process. Alice is refused at once, none of his
 // devices rings, and his client reports the call. He stays busy after a reconnect, until he takes calls again or logs

@@ -10,6 +10,7 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -28,7 +29,7 @@ func (m *meeting) modify(user invitation.User, device invitation.Device, node in
 	d := &rawDevice{t: m.t, received: make(chan protocol.Down, 1024)}
 	link, err := m.Nodes()[node].Dial(m.t.Context(), invitation.Login{User: user, Device: device, Groups: true}, d)
 	m.must(err)
-	d.link = link
+	d.link = wire.LinkOf(link)
 	m.t.Cleanup(func() { _ = link.Close() })
 	m.wait(time.Second)
 	return &modifiedApp{d, user, m.wait}

@@ -12,6 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -33,17 +34,17 @@ type distant struct{ client.Carrier }
 
 // Dial implements client.Carrier.
 func (d distant) Dial(ctx context.Context, login invitation.Login, receiver client.Receiver) (client.Link, error) {
-	return d.Carrier.Dial(ctx, login, &distantReceiver{Receiver: receiver})
+	return d.Carrier.Dial(ctx, login, &distantReceiver{Receiver: wire.ReceiverOf(receiver)})
 }
 
 type distantReceiver struct {
-	client.Receiver
+	wire.Receiver
 	one   sync.Mutex // held while one is received
 	mu    sync.Mutex // guards queue
 	queue []protocol.Down
 }
 
-// Receive implements client.Receiver.
+// Receive implements wire.Receiver.
 func (r *distantReceiver) Receive(down protocol.Down) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -49,7 +50,7 @@ func flood(
 	for i := range n {
 		numbered := call
 		numbered.RequestID = uint64(i + 1)
-		if err := link.Say(protocol.Up{Call: &numbered}); err != nil {
+		if err := wire.LinkOf(link).Say(protocol.Up{Call: &numbered}); err != nil {
 			t.Fatal(err)
 		}
 		synctest.Wait()

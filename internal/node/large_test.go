@@ -17,6 +17,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -29,15 +30,15 @@ type muted struct {
 // Dial implements client.Carrier.
 func (m *muted) Dial(ctx context.Context, login invitation.Login, receiver client.Receiver) (client.Link, error) {
 	link, err := m.Carrier.Dial(ctx, login, receiver)
-	return mutedLink{link, m}, err
+	return mutedLink{wire.LinkOf(link), m}, err
 }
 
 type mutedLink struct {
-	client.Link
+	wire.Link
 	carrier *muted
 }
 
-// Say implements client.Link.
+// Say implements wire.Link.
 func (l mutedLink) Say(up protocol.Up) error {
 	if up.Word != nil && l.carrier.on.Load() {
 		return nil

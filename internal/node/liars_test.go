@@ -13,13 +13,14 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // liar is a device of eve that sends what a test tells it to.
 type liar struct {
 	t        *testing.T
-	link     client.Link
+	link     wire.Link
 	requests uint64
 
 	mu     sync.Mutex
@@ -41,12 +42,12 @@ func (l *liar) connect(node *ringfleet.Node) {
 	if err != nil {
 		l.t.Fatal(err)
 	}
-	l.link = link
+	l.link = wire.LinkOf(link)
 	l.t.Cleanup(func() { link.Close() })
 	synctest.Wait()
 }
 
-// Receive implements client.Receiver.
+// Receive implements wire.Receiver.
 func (l *liar) Receive(d protocol.Down) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -58,7 +59,7 @@ func (l *liar) Receive(d protocol.Down) {
 	}
 }
 
-// Lost implements client.Receiver.
+// Lost implements wire.Receiver.
 func (l *liar) Lost(error) {}
 
 func (l *liar) say(up protocol.Up) {

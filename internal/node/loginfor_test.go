@@ -16,6 +16,7 @@ import (
 	peers "github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/push"
 )
@@ -97,7 +98,7 @@ type onceCarrier struct {
 }
 
 func (c *onceCarrier) Dial(ctx context.Context, login invitation.Login, r client.Receiver) (client.Link, error) {
-	line := testnode.NewLine(r)
+	line := testnode.NewLine(wire.ReceiverOf(r))
 	if !c.line.CompareAndSwap(nil, line) {
 		return nil, context.DeadlineExceeded
 	}

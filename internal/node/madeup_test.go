@@ -13,6 +13,7 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -42,7 +43,7 @@ func withSlowSender(t *testing.T, hook bool, config ringfleet.Config, test func(
 	})
 }
 
-// deaf is a client.Receiver that ignores everything.
+// deaf is a wire.Receiver that ignores everything.
 type deaf struct{}
 
 func (deaf) Receive(protocol.Down) {}
@@ -67,7 +68,7 @@ func (s *slowSender) device(user invitation.User, side invitation.Side) func(n i
 		if ended {
 			leg.End = &protocol.CallEnd{Reason: invitation.CallHungUp, By: side}
 		}
-		if err := link.Say(protocol.Up{Talk: &protocol.Talk{Leg: leg}}); err != nil {
+		if err := wire.LinkOf(link).Say(protocol.Up{Talk: &protocol.Talk{Leg: leg}}); err != nil {
 			s.t.Fatal(err)
 		}
 		synctest.Wait()

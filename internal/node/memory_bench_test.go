@@ -140,14 +140,15 @@ func startTalking(ctx context.Context, node client.Carrier, i int, pair []*clien
 type severable struct{ node client.Carrier }
 
 type severableLink struct {
-	link     client.Link
+	link     wire.Link
 	mu       sync.Mutex
-	receiver client.Receiver // nil after Close
+	receiver wire.Receiver // nil after Close
 }
 
-func (s *severable) Dial(ctx context.Context, login invitation.Login, r client.Receiver) (_ client.Link, err error) {
-	l := &severableLink{receiver: r}
-	l.link, err = s.node.Dial(ctx, login, l)
+func (s *severable) Dial(ctx context.Context, login invitation.Login, r client.Receiver) (client.Link, error) {
+	l := &severableLink{receiver: wire.ReceiverOf(r)}
+	link, err := s.node.Dial(ctx, login, l)
+	l.link = wire.LinkOf(link)
 	return l, err
 }
 
@@ -174,7 +175,7 @@ func (l *severableLink) Close() error {
 	return nil
 }
 
-func (l *severableLink) current() client.Receiver {
+func (l *severableLink) current() wire.Receiver {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.receiver

@@ -60,6 +60,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/internal/storage"
 	"github.com/ringfleet/ringfleet/internal/sys/files/tokenfile"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -340,7 +341,7 @@ func (n *Node) Dial(ctx context.Context, login invitation.Login, receiver client
 	if err := context.Cause(ctx); err != nil {
 		return nil, err
 	}
-	link, err := n.gateway.Open(login, receiver)
+	link, err := n.gateway.Open(login, wire.ReceiverOf(receiver))
 	if err != nil {
 		return nil, err
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -86,11 +87,11 @@ func TestPanicInAReceiver(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if err := link.Say(protocol.Up{Call: &call}); err != nil {
+				if err := wire.LinkOf(link).Say(protocol.Up{Call: &call}); err != nil {
 					t.Fatal(err)
 				}
 				synctest.Wait()
-				if err := link.Say(protocol.Up{Call: &call}); !errors.Is(err, invitation.EndInternal) {
+				if err := wire.LinkOf(link).Say(protocol.Up{Call: &call}); !errors.Is(err, invitation.EndInternal) {
 					t.Errorf("after the panic the connection returns %v, want INTERNAL", err)
 				}
 			})

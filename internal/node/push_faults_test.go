@@ -15,6 +15,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/internal/load/pushmock"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/push"
@@ -31,7 +32,7 @@ type roaming struct {
 func (r *roaming) Dial(ctx context.Context, login invitation.Login, receiver client.Receiver) (client.Link, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.line = testnode.NewLine(receiver)
+	r.line = testnode.NewLine(wire.ReceiverOf(receiver))
 	return r.line.Dial(ctx, r.node, login)
 }
 

@@ -5,15 +5,15 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet"
-	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // rawDevice is an in-process device without an SDK. It sends only what the test says.
 type rawDevice struct {
 	t        *testing.T
-	link     client.Link
+	link     wire.Link
 	received chan protocol.Down
 	lastID   uint64
 }
@@ -28,18 +28,19 @@ func openRaw(t *testing.T, node *ringfleet.Node, user invitation.User, device in
 func loginRaw(t *testing.T, node *ringfleet.Node, login invitation.Login) *rawDevice {
 	t.Helper()
 	d := &rawDevice{t: t, received: make(chan protocol.Down, 1024)}
-	var err error
-	if d.link, err = node.Dial(t.Context(), login, d); err != nil {
+	link, err := node.Dial(t.Context(), login, d)
+	if err != nil {
 		t.Fatal(err)
 	}
+	d.link = wire.LinkOf(link)
 	t.Cleanup(func() { _ = d.link.Close() })
 	return d
 }
 
-// Receive implements client.Receiver.
+// Receive implements wire.Receiver.
 func (d *rawDevice) Receive(down protocol.Down) { d.received <- down }
 
-// Lost implements client.Receiver.
+// Lost implements wire.Receiver.
 func (*rawDevice) Lost(error) {}
 
 func (d *rawDevice) say(up protocol.Up) {

@@ -112,7 +112,7 @@ func TestAReconnectInAnEndedSessionSparesTheDevicesNextSession(t *testing.T) {
 	}
 }
 
-// endSignal is a client.Receiver that gets a value when its connection ends.
+// endSignal is a wire.Receiver that gets a value when its connection ends.
 type endSignal chan struct{}
 
 func (e endSignal) Lost(error) { e <- struct{}{} }

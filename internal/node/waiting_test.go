@@ -16,7 +16,7 @@ import (
 
 // ticketKeeper is a carrier that keeps the last view with a ticket.
 type ticketKeeper struct {
-	client.Receiver
+	wire.Receiver
 
 	node *ringfleet.Node
 	view atomic.Pointer[protocol.LegView]
@@ -24,11 +24,11 @@ type ticketKeeper struct {
 
 // Dial implements client.Carrier.
 func (k *ticketKeeper) Dial(ctx context.Context, login invitation.Login, to client.Receiver) (client.Link, error) {
-	k.Receiver = to
+	k.Receiver = wire.ReceiverOf(to)
 	return k.node.Dial(ctx, login, k)
 }
 
-// Receive implements client.Receiver.
+// Receive implements wire.Receiver.
 func (k *ticketKeeper) Receive(down protocol.Down) {
 	if t := down.Talk; t != nil && t.View != nil && t.View.Ticket != "" {
 		k.view.Store(t.View)

@@ -14,6 +14,7 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -31,17 +32,17 @@ type pocket struct {
 // Dial implements client.Carrier.
 func (p *pocket) Dial(ctx context.Context, login invitation.Login, receiver client.Receiver) (client.Link, error) {
 	p.mu.Lock()
-	p.receive = receiver.Receive
+	p.receive = wire.ReceiverOf(receiver).Receive
 	p.mu.Unlock()
-	return p.Carrier.Dial(ctx, login, pocketReceiver{receiver, p})
+	return p.Carrier.Dial(ctx, login, pocketReceiver{wire.ReceiverOf(receiver), p})
 }
 
 type pocketReceiver struct {
-	client.Receiver
+	wire.Receiver
 	pocket *pocket
 }
 
-// Receive implements client.Receiver.
+// Receive implements wire.Receiver.
 func (r pocketReceiver) Receive(down protocol.Down) {
 	p := r.pocket
 	p.mu.Lock()

@@ -17,14 +17,14 @@ import (
 // welcomed records the stamps of logins.
 type welcomed struct{ stamps []uint64 }
 
-// Receive implements client.Receiver.
+// Receive implements wire.Receiver.
 func (w *welcomed) Receive(down protocol.Down) {
 	if down.Welcome != nil {
 		w.stamps = append(w.stamps, down.Welcome.Stamp)
 	}
 }
 
-// Lost implements client.Receiver.
+// Lost implements wire.Receiver.
 func (*welcomed) Lost(error) {}
 
 // TestLoginsCountByTheNodesWallClock: the stamps of logins are from the configured clock only.

@@ -10,6 +10,7 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
@@ -109,14 +110,14 @@ func (of *agent) answer(id invitation.ID, r *peerpb.AnswerRequest) error {
 type showCarrier struct {
 	client.Carrier
 	mu       sync.Mutex
-	receiver client.Receiver // the receiver of the latest connection
+	receiver wire.Receiver // the receiver of the latest connection
 	waiting  map[invitation.ID]chan *client.RemoteInvitation
 }
 
 // Dial implements client.Carrier.
 func (s *showCarrier) Dial(ctx context.Context, login invitation.Login, receiver client.Receiver) (client.Link, error) {
 	s.mu.Lock()
-	s.receiver = receiver
+	s.receiver = wire.ReceiverOf(receiver)
 	s.mu.Unlock()
 	return s.Carrier.Dial(ctx, login, receiver) //nolint:wrapcheck // the wrapped carrier's error
 }

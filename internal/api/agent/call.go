@@ -13,6 +13,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -71,7 +72,7 @@ type call struct {
 
 // heldMessage is a message of the agent to its node.
 type heldMessage struct {
-	link client.Link
+	link wire.Link
 	up   protocol.Up
 }
 

@@ -21,7 +21,7 @@ type gate struct {
 	hasConnected atomic.Bool
 
 	mu   sync.Mutex
-	link client.Link // the latest connection to the node, or nil before the first
+	link wire.Link // the latest connection to the node, or nil before the first
 	shut bool
 }
 
@@ -48,18 +48,18 @@ func (g *gate) Dial(ctx context.Context, login invitation.Login, receiver client
 	if g.shut {
 		return nil, client.ErrClosed
 	}
-	link, err := of.agents.config.Carrier.Dial(ctx, login, gatedReceiver{receiver, of})
+	link, err := of.agents.config.Carrier.Dial(ctx, login, gatedReceiver{wire.ReceiverOf(receiver), of})
 	if err != nil {
 		return nil, err //nolint:wrapcheck // the wrapped carrier's error
 	}
-	g.link = link
+	g.link = wire.LinkOf(link)
 	g.hasConnected.Store(true)
-	return gatedLink{link, g}, nil
+	return gatedLink{wire.LinkOf(link), g}, nil
 }
 
 // close prevents further connections, and keeps the latest connection open even when the client closes it. It returns
 // that connection, which may be nil.
-func (g *gate) close() client.Link {
+func (g *gate) close() wire.Link {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.shut = true
@@ -73,11 +73,11 @@ func (g *gate) isShut() bool {
 }
 
 type gatedLink struct {
-	link client.Link
+	link wire.Link
 	gate *gate
 }
 
-// Say implements client.Link.
+// Say implements wire.Link.
 func (l gatedLink) Say(up protocol.Up) error {
 	if up.Call != nil {
 		if _, missed := l.gate.missed.Load(up.Call.ID); missed {
@@ -94,12 +94,12 @@ func (l gatedLink) Say(up protocol.Up) error {
 	return l.link.Say(up) //nolint:wrapcheck // the wrapped link's error
 }
 
-// Request implements client.Link.
+// Request implements wire.Link.
 func (l gatedLink) Request(ctx context.Context, body wire.RequestBody) (wire.ReplyBody, error) {
 	return l.link.Request(ctx, body) //nolint:wrapcheck // the wrapped link's error
 }
 
-// Close implements client.Link.
+// Close implements wire.Link.
 func (l gatedLink) Close() error {
 	if l.gate.isShut() {
 		return nil
@@ -131,11 +131,11 @@ func (of *agent) callOf(up protocol.Up) *call {
 // gatedReceiver wakes the call that a message from the node may have changed. This is needed because the client does
 // not raise an event for every change.
 type gatedReceiver struct {
-	client.Receiver
+	wire.Receiver
 	agent *agent
 }
 
-// Receive implements client.Receiver.
+// Receive implements wire.Receiver.
 func (r gatedReceiver) Receive(down protocol.Down) {
 	r.Receiver.Receive(down)
 	var id invitation.ID

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/replica"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -272,7 +272,7 @@ func (a *agents) stop(of *agent, wait time.Duration) {
 
 // cancelAll cancels the calls of a stopped agent, except for the rings that the members of a call can bring back. It
 // waits until they have ended, so that their events leave this node.
-func (a *agents) cancelAll(link client.Link, all []*call) {
+func (a *agents) cancelAll(link wire.Link, all []*call) {
 	calls := slices.DeleteFunc(slices.Clone(all), (*call).outlastsNodes)
 	// The errors of Say are ignored, because without the connection the calls can no longer be ended.
 	if len(calls) == len(all) {

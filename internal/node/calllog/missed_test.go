@@ -11,6 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -259,11 +260,11 @@ func TestRecentCalls(t *testing.T) {
 // deaf is a carrier that loses the offers to its device.
 type deaf struct {
 	client.Carrier
-	client.Receiver
+	wire.Receiver
 }
 
 func (h *deaf) Dial(ctx context.Context, login invitation.Login, r client.Receiver) (client.Link, error) {
-	h.Receiver = r
+	h.Receiver = wire.ReceiverOf(r)
 	return h.Carrier.Dial(ctx, login, h)
 }
 

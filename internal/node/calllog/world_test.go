@@ -23,6 +23,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/load/pushmock"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/push"
 )
@@ -251,15 +252,16 @@ func (s *scene) missed(d *device) []invitation.MissedCall {
 // vanishing is a carrier whose device sends nothing after an accept.
 type vanishing struct {
 	client.Carrier
-	client.Link
+	wire.Link
 	gone atomic.Bool
 }
 
-func (v *vanishing) Dial(ctx context.Context, login invitation.Login, r client.Receiver) (_ client.Link, err error) {
+func (v *vanishing) Dial(ctx context.Context, login invitation.Login, r client.Receiver) (client.Link, error) {
 	if v.gone.Load() {
 		return nil, errors.New("no network")
 	}
-	v.Link, err = v.Carrier.Dial(ctx, login, r)
+	link, err := v.Carrier.Dial(ctx, login, r)
+	v.Link = wire.LinkOf(link)
 	return v, err
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -26,7 +27,7 @@ type liar struct {
 	user invitation.User
 	rng  *rand.Rand
 	ids  *sharedIDs
-	link client.Link
+	link wire.Link
 	mu   sync.Mutex
 	gone bool
 }
@@ -101,7 +102,8 @@ func (l *liar) lie() {
 		l.mu.Lock()
 		l.gone = false
 		l.mu.Unlock()
-		l.link, _ = l.node.Dial(context.Background(), login, l)
+		link, _ := l.node.Dial(context.Background(), login, l)
+		l.link = wire.LinkOf(link)
 	case roll == 1:
 		_ = l.link.Say(protocol.Up{Logout: true})
 	case roll < 50:

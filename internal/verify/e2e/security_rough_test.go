@@ -38,14 +38,14 @@ func (r *rough) pause() time.Duration {
 func (r *rough) Dial(ctx context.Context, login invitation.Login, receiver client.Receiver) (client.Link, error) {
 	time.Sleep(r.pause())
 	l := &roughLink{
-		receiver: receiver, gone: make(chan struct{}), ups: make(chan protocol.Up, 10_000),
+		receiver: wire.ReceiverOf(receiver), gone: make(chan struct{}), ups: make(chan protocol.Up, 10_000),
 		downs: make(chan protocol.Down, 10_000),
 	}
 	inner, err := r.node.Dial(ctx, login, l)
 	if err != nil {
 		return nil, err
 	}
-	l.inner = inner
+	l.inner = wire.LinkOf(inner)
 	r.mu.Lock()
 	r.link = l
 	r.mu.Unlock()
@@ -67,29 +67,29 @@ func (r *rough) cut() {
 var errCut = errors.New("cut")
 
 type roughLink struct {
-	receiver client.Receiver
-	inner    client.Link
+	receiver wire.Receiver
+	inner    wire.Link
 	ups      chan protocol.Up
 	downs    chan protocol.Down
 	gone     chan struct{}
 	once     sync.Once
 }
 
-// Receive implements client.Receiver, for the node.
+// Receive implements wire.Receiver, for the node.
 func (l *roughLink) Receive(d protocol.Down) { l.downs <- d }
 
-// Lost implements client.Receiver, for the node. The Ending before it has the reason.
+// Lost implements wire.Receiver, for the node. The Ending before it has the reason.
 func (l *roughLink) Lost(error) {}
 
-// Say implements client.Link.
+// Say implements wire.Link.
 func (l *roughLink) Say(up protocol.Up) error { l.ups <- up; return nil }
 
-// Request implements client.Link.
+// Request implements wire.Link.
 func (l *roughLink) Request(ctx context.Context, body wire.RequestBody) (wire.ReplyBody, error) {
 	return l.inner.Request(ctx, body)
 }
 
-// Close implements client.Link.
+// Close implements wire.Link.
 func (l *roughLink) Close() error {
 	l.once.Do(func() { close(l.gone); _ = l.inner.Close() })
 	return nil

@@ -13,6 +13,7 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/core/device"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -43,7 +44,7 @@ type sample struct {
 type subscriber struct {
 	o    *offer
 	name invitation.User
-	link client.Link
+	link wire.Link
 
 	mu      sync.Mutex
 	request uint64
@@ -76,7 +77,7 @@ func newOffer(t *testing.T, url string, users int) *offer {
 		}
 		u.mu.Lock() // nothing may be received before link is set
 		link, err := carrier.Dial(within(t, limit), invitation.Login{User: u.name, Device: offeringDevice}, u)
-		u.link = link
+		u.link = wire.LinkOf(link)
 		u.mu.Unlock()
 		if err != nil {
 			t.Fatal(err)
@@ -113,10 +114,10 @@ func (u *subscriber) say(up protocol.Up) {
 	}
 }
 
-// Lost implements client.Receiver.
+// Lost implements wire.Receiver.
 func (u *subscriber) Lost(error) { u.o.lost.Add(1) }
 
-// Receive implements client.Receiver.
+// Receive implements wire.Receiver.
 func (u *subscriber) Receive(down protocol.Down) {
 	u.mu.Lock()
 	defer u.mu.Unlock()

@@ -11,6 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -50,7 +51,7 @@ type arrival struct {
 
 // connection is one attempt of a device to connect. It passes the node's messages on to the SDK.
 type connection struct {
-	client.Receiver
+	wire.Receiver
 
 	device *device
 	node   string
@@ -110,7 +111,7 @@ func (d *device) Dial(ctx context.Context, login invitation.Login, to client.Rec
 			return nil, errNoNetwork
 		}
 	}
-	c := &connection{Receiver: to, device: d, node: process.Name()}
+	c := &connection{Receiver: wire.ReceiverOf(to), device: d, node: process.Name()}
 	w.locked(func() { d.conn = c })
 	link, err := process.Dial(ctx, login, c)
 	if err == nil {
@@ -119,7 +120,7 @@ func (d *device) Dial(ctx context.Context, login invitation.Login, to client.Rec
 	return link, err
 }
 
-// Receive implements [client.Receiver].
+// Receive implements [wire.Receiver].
 func (c *connection) Receive(down protocol.Down) {
 	d, w := c.device, c.device.world
 	switch {
@@ -137,7 +138,7 @@ func (c *connection) Receive(down protocol.Down) {
 	c.Receiver.Receive(down)
 }
 
-// Lost implements [client.Receiver].
+// Lost implements [wire.Receiver].
 func (c *connection) Lost(err error) {
 	c.noteLoss()
 	c.Receiver.Lost(err)

@@ -83,7 +83,7 @@ func (p *Process) Killed() bool { return p.alive.Err() != nil }
 
 // Dial implements [client.Carrier].
 func (p *Process) Dial(ctx context.Context, login invitation.Login, to client.Receiver) (client.Link, error) {
-	l := NewLine(to)
+	l := NewLine(wire.ReceiverOf(to))
 	p.mu.Lock()
 	p.lines = append(p.lines, l)
 	p.mu.Unlock()
@@ -155,13 +155,13 @@ func (p *Process) exit(timeout time.Duration) error {
 
 // Line is a device's connection to a node in the same process. A test can break it.
 type Line struct {
-	receiver client.Receiver
-	link     atomic.Pointer[client.Link] // nil until Dial has succeeded
+	receiver wire.Receiver
+	link     atomic.Pointer[wire.Link] // nil until Dial has succeeded
 	silent   atomic.Bool
 }
 
 // NewLine returns a line that is not connected yet.
-func NewLine(to client.Receiver) *Line { return &Line{receiver: to} }
+func NewLine(to wire.Receiver) *Line { return &Line{receiver: to} }
 
 // Dial connects the line to a node, and returns the line. Call it once.
 func (l *Line) Dial(ctx context.Context, node *ringfleet.Node, login invitation.Login) (client.Link, error) {
@@ -169,7 +169,7 @@ func (l *Line) Dial(ctx context.Context, node *ringfleet.Node, login invitation.
 	if err != nil {
 		return nil, err
 	}
-	l.link.Store(&link)
+	l.link.Store(new(wire.LinkOf(link)))
 	return l, nil
 }
 
@@ -182,21 +182,21 @@ func (l *Line) Break() {
 	l.receiver.Lost(errBroken)
 }
 
-// Receive implements [client.Receiver].
+// Receive implements [wire.Receiver].
 func (l *Line) Receive(down protocol.Down) {
 	if !l.silent.Load() {
 		l.receiver.Receive(down)
 	}
 }
 
-// Lost implements [client.Receiver].
+// Lost implements [wire.Receiver].
 func (l *Line) Lost(err error) {
 	if !l.silent.Load() {
 		l.receiver.Lost(err)
 	}
 }
 
-// Say implements [client.Link].
+// Say implements [wire.Link].
 func (l *Line) Say(up protocol.Up) error {
 	if l.silent.Load() {
 		return errBroken
@@ -204,7 +204,7 @@ func (l *Line) Say(up protocol.Up) error {
 	return (*l.link.Load()).Say(up)
 }
 
-// Request implements [client.Link].
+// Request implements [wire.Link].
 func (l *Line) Request(ctx context.Context, body wire.RequestBody) (wire.ReplyBody, error) {
 	if l.silent.Load() {
 		return nil, errBroken
@@ -212,7 +212,7 @@ func (l *Line) Request(ctx context.Context, body wire.RequestBody) (wire.ReplyBo
 	return (*l.link.Load()).Request(ctx, body)
 }
 
-// Close implements [client.Link].
+// Close implements [wire.Link].
 func (l *Line) Close() error {
 	if link := l.link.Load(); link != nil {
 		return (*link).Close()

@@ -17,6 +17,7 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/load/figures"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -26,7 +27,7 @@ type door struct {
 
 	mu    sync.Mutex
 	shut  bool
-	rooms []client.Receiver
+	rooms []wire.Receiver
 }
 
 func (d *door) Dial(ctx context.Context, login invitation.Login, receiver client.Receiver) (client.Link, error) {
@@ -35,7 +36,7 @@ func (d *door) Dial(ctx context.Context, login invitation.Login, receiver client
 	if d.shut {
 		return nil, errors.New("connection refused")
 	}
-	d.rooms = append(d.rooms, receiver)
+	d.rooms = append(d.rooms, wire.ReceiverOf(receiver))
 	return d.node.Dial(ctx, login, receiver)
 }
 

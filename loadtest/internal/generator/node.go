@@ -11,6 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/load/scrape"
 	"github.com/ringfleet/ringfleet/internal/load/stats"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -59,8 +60,8 @@ type rotatingCarrier struct {
 	mu       sync.Mutex
 	dials    int
 	visits   []visit
-	link     client.Link     // the current connection; nil: none
-	receiver client.Receiver // of link
+	link     wire.Link     // the current connection; nil: none
+	receiver wire.Receiver // of link
 }
 
 // newCarrier draws the order of a user's nodes. The same seed and number give the same order.
@@ -95,7 +96,7 @@ func (p *rotatingCarrier) Dial(
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.link, p.receiver = link, receiver
+	p.link, p.receiver = wire.LinkOf(link), wire.ReceiverOf(receiver)
 	return link, nil
 }
 

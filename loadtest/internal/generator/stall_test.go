@@ -12,6 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/load/figures"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -25,7 +26,7 @@ type stalling struct {
 
 // stalled is a connection to it.
 type stalled struct {
-	client.Link
+	wire.Link
 
 	said chan protocol.Up
 	once sync.Once
@@ -34,12 +35,12 @@ type stalled struct {
 
 func (s *stalling) Dial(ctx context.Context, login invitation.Login, receiver client.Receiver) (client.Link, error) {
 	link, err := s.door.Dial(ctx, login, receiver)
-	l := &stalled{Link: link, said: make(chan protocol.Up, 4_096), done: make(chan struct{})}
+	l := &stalled{Link: wire.LinkOf(link), said: make(chan protocol.Up, 4_096), done: make(chan struct{})}
 	go l.carry(s)
 	return l, err
 }
 
-// Say implements client.Link.
+// Say implements wire.Link.
 func (l *stalled) Say(up protocol.Up) error {
 	select {
 	case l.said <- up:
@@ -49,7 +50,7 @@ func (l *stalled) Say(up protocol.Up) error {
 	}
 }
 
-// Close implements client.Link.
+// Close implements wire.Link.
 func (l *stalled) Close() error {
 	l.once.Do(func() { close(l.done) })
 	return l.Link.Close()

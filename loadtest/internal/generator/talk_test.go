@@ -12,6 +12,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -24,15 +25,15 @@ type faultyTalk struct {
 }
 
 type faultyLink struct {
-	client.Link
-	client.Receiver
+	wire.Link
+	wire.Receiver
 
 	fault *faultyTalk
 }
 
 func (f *faultyTalk) Dial(ctx context.Context, login invitation.Login, r client.Receiver) (client.Link, error) {
-	link, err := f.Carrier.Dial(ctx, login, faultyLink{Receiver: r, fault: f})
-	return faultyLink{Link: link, fault: f}, err
+	link, err := f.Carrier.Dial(ctx, login, faultyLink{Receiver: wire.ReceiverOf(r), fault: f})
+	return faultyLink{Link: wire.LinkOf(link), fault: f}, err
 }
 
 func (l faultyLink) Say(up protocol.Up) error {
@@ -136,14 +137,14 @@ func TestTalksAreJudged(t *testing.T) {
 // lateCancels is a carrier that tells one user late that an invitation to that user was canceled.
 type lateCancels struct {
 	client.Carrier
-	client.Receiver
+	wire.Receiver
 
 	suffix string // of the user's name
 }
 
 func (l lateCancels) Dial(ctx context.Context, login invitation.Login, r client.Receiver) (client.Link, error) {
 	if strings.HasSuffix(string(login.User), l.suffix) {
-		r = lateCancels{Receiver: r}
+		r = lateCancels{Receiver: wire.ReceiverOf(r)}
 	}
 	return l.Carrier.Dial(ctx, login, r)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -16,10 +17,10 @@ import (
 type slowCarrier struct{ door }
 
 func (s *slowCarrier) Dial(ctx context.Context, login invitation.Login, receiver client.Receiver) (client.Link, error) {
-	return s.door.Dial(ctx, login, slowReceiver{receiver})
+	return s.door.Dial(ctx, login, slowReceiver{wire.ReceiverOf(receiver)})
 }
 
-type slowReceiver struct{ client.Receiver }
+type slowReceiver struct{ wire.Receiver }
 
 // Receive delays an offer until its send is answered, plus 0 to 3 ms so that one of two crossing offers comes first. It
 // delays a cancel until the other call has ended.

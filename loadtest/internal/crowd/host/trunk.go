@@ -38,7 +38,7 @@ type trunk struct {
 // A link answers the node's pings, but it sends no pings of its own.
 type link struct {
 	trunk    *trunk
-	receiver client.Receiver
+	receiver wire.Receiver
 	stream   uint32
 }
 
@@ -50,7 +50,7 @@ func (t *trunk) open(login invitation.Login, receiver client.Receiver) (client.L
 		return nil, net.ErrClosed
 	}
 	t.lastStream++
-	l := &link{trunk: t, receiver: receiver, stream: t.lastStream}
+	l := &link{trunk: t, receiver: wire.ReceiverOf(receiver), stream: t.lastStream}
 	t.links[l.stream] = l
 	t.mu.Unlock()
 	frame := &wire.Login{Login: login, MinVersion: wire.ProtocolVersion, MaxVersion: wire.ProtocolVersion}
@@ -137,7 +137,7 @@ func (l *link) receive(payload []byte) {
 	}
 }
 
-// Say implements [client.Link].
+// Say implements [wire.Link].
 func (l *link) Say(up protocol.Up) error { return l.send(mux.Frame, wire.ClientFrame{Up: up}) }
 
 // payloads are buffers to encode into.
@@ -153,12 +153,12 @@ func (l *link) send(kind mux.Kind, frame wire.ClientFrame) (err error) {
 	return l.trunk.conn.Send(kind, l.stream, *buffer)
 }
 
-// Request implements [client.Link]. A trunk carries no requests.
+// Request implements [wire.Link]. A trunk carries no requests.
 func (*link) Request(context.Context, wire.RequestBody) (wire.ReplyBody, error) {
 	return nil, errors.ErrUnsupported
 }
 
-// Close implements [client.Link].
+// Close implements [wire.Link].
 func (l *link) Close() error {
 	if l.trunk.remove(l.stream) == nil {
 		return nil
