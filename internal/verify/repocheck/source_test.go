@@ -39,14 +39,20 @@ func (s source) pkg() string {
 func (s source) imported() []string {
 	var list []string
 	for _, p := range s.imports {
-		if p == module {
-			p = "."
-		} else if rest, ours := strings.CutPrefix(p, module+"/"); ours {
-			p = "./" + rest
-		}
-		list = append(list, p)
+		list = append(list, ruleNotation(p))
 	}
 	return list
+}
+
+// ruleNotation returns an import path in the notation of the import rules.
+func ruleNotation(importPath string) string {
+	if importPath == module {
+		return "."
+	}
+	if rest, ours := strings.CutPrefix(importPath, module+"/"); ours {
+		return "./" + rest
+	}
+	return importPath
 }
 
 // repository returns every Go file of the module, whatever its build tags.
