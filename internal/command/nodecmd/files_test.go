@@ -142,11 +142,14 @@ func TestSavedFiles(t *testing.T) {
 			}
 		}
 		for cause, text := range map[string]string{
-			"rich text": `{\rtf1\ansi ` + f.text + "}", "Office document": "PK\x03\x04" + f.text,
+			"not a text file": "PK\x03\x04" + f.text,
 			"empty|no key|0 tokens|has 0 keys|no certificate|too short|has no certificate": "",
 		} {
 			if kind == "settings" && text == "" {
 				continue // same as the defaults
+			}
+			if strings.Contains(f.args, "--token-secret-file FILE") && text != "" {
+				continue // any bytes can be this secret
 			}
 			_, err := parse(strings.Fields(strings.ReplaceAll(f.args, "FILE", writeFile(t, "saved", text))), nil)
 			if err == nil || !slices.ContainsFunc(strings.Split(cause, "|"), func(c string) bool {

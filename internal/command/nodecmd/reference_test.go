@@ -52,8 +52,9 @@ Times have a unit (~30s~, ~1m30s~). ~ringfleet config check~ lists each mistake 
 Write a list on one line, with commas. If a setting has two lines, the last line wins, and both the check and the log
 warn about it. Only ~webhook-url~ may be repeated.
 
-Files of settings, keys and tokens may be in UTF-8 or UTF-16, with any line endings. Quotes and spaces around a token,
-key or secret are ignored. For an HS256 secret, the node also accepts tokens that were signed with them included.
+Files of settings, keys and tokens are in UTF-8, or in UTF-16 with a byte-order mark, and may have any line endings.
+Quotes and spaces around a token, key or secret are ignored. For an HS256 secret, the node also accepts tokens that were
+signed with them included.
 `
 
 // TestReference compares docs/operators/reference.md with the settings and metrics in the code. With -update it writes

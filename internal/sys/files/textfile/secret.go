@@ -3,6 +3,7 @@ package textfile
 import (
 	"bytes"
 	"crypto/tls"
+	"crypto/x509"
 	"encoding/asn1"
 	"encoding/json"
 	"encoding/pem"
@@ -11,6 +12,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 	"unicode/utf8"
 )
 
@@ -28,36 +30,37 @@ var public = regexp.MustCompile(`-----BEGIN [A-Z0-9 ]*(?:PUBLIC KEY|CERTIFICATE)
 // read it: the bytes of the file without trailing line ends. The two are equal for a secret that was saved plainly, and
 // for random bytes.
 func Secret(data []byte) (meant, exact []byte, err error) {
-	text, err := Decode(data)
+	text, err := toUTF8(data)
 	var key struct {
 		Kind string            `json:"kty"`
 		Keys []json.RawMessage `json:"keys"`
 	}
-	format := (*FormatError)(nil)
 	switch {
-	case errors.As(err, &format) && format.Certain:
-		return nil, nil, err
-	case public.MatchString(text):
+	case public.MatchString(text) || isPublicDER(data):
 		return nil, nil, ErrNoSecret
 	case strings.HasPrefix(Trim(text), "{") && json.Unmarshal([]byte(text), &key) == nil &&
 		(key.Kind != "" || len(key.Keys) > 0):
 		return nil, nil, ErrJWK
 	}
-	meant, exact = secret(data)
-	return meant, exact, nil
+	exact = bytes.TrimRight(data, "\r\n")
+	// Random bytes may begin like UTF-16, so that encoding counts only if most characters are ASCII.
+	plausible := utf8.Valid(data) || bytes.Count(data, []byte{0}) >= len(data)/4
+	if err == nil && plausible && !strings.ContainsFunc(text, isUnprintable) {
+		return []byte(Unquote(text)), exact, nil
+	}
+	return exact, exact, nil
 }
 
-func secret(data []byte) (meant, exact []byte) {
-	exact = []byte(strings.TrimRight(string(data), "\r\n"))
-	text, ok := decodeUTF16(data, true)
-	if !ok {
-		text = strings.TrimPrefix(string(data), utf8Mark)
-		ok = utf8.ValidString(text) && strings.IndexFunc(text, func(r rune) bool { return !isText(r) }) < 0
-	}
-	if !ok {
-		return exact, exact
-	}
-	return []byte(Unquote(text)), exact
+// isPublicDER reports whether data is a certificate or a public key in binary form. Anybody could sign with it.
+func isPublicDER(data []byte) bool {
+	_, noCertificate := x509.ParseCertificate(data)
+	_, noKey := x509.ParsePKIXPublicKey(data)
+	return noCertificate == nil || noKey == nil
+}
+
+// isUnprintable reports whether r is a character that nobody types.
+func isUnprintable(r rune) bool {
+	return r == unicode.ReplacementChar || !isBlank(r) && !unicode.IsGraphic(r) && !unicode.In(r, unicode.Cf, unicode.Co)
 }
 
 // ReadPEM returns the text of a PEM file, as [PEM] does.
@@ -93,7 +96,7 @@ func (e *DamagedError) Error() string {
 func PEM(data []byte) ([]byte, error) {
 	text, err := Decode(data)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%w, or convert a binary certificate to PEM (openssl x509 -inform der)", err)
 	}
 	if !strings.Contains(text, blockBegin) {
 		return []byte(text), nil

@@ -1,9 +1,8 @@
 // Package textfile reads files that people and tools have saved: settings, tokens, secrets, keys, certificates, plans,
 // results. All text files are read with it, so that they all support the same encodings and forms.
 //
-// [Read] and [Decode] return UTF-8 text with \n as the line end. They skip a byte-order mark, and decode UTF-16 with or
-// without a mark. Other formats, such as a Word document, an archive or a binary certificate, produce a [FormatError]
-// that names the format. An older encoding, such as Windows-1252, cannot be recognized, so its bytes are left
+// [Read] and [Decode] return UTF-8 text with \n as the line end. They skip a byte-order mark, and decode UTF-16 if it
+// begins with such a mark. An older encoding, such as Windows-1252, cannot be recognized, so its bytes are left
 // unchanged. [Valid] returns an error for such bytes. Callers apply it to values, not to comments.
 //
 // [Lines], [Value], [PEM] and [Secret] parse the kinds of files that ringfleet uses.
@@ -18,6 +17,9 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	encoding "golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 // MaxBytes is the size of the largest file that [Read] reads.
@@ -53,18 +55,26 @@ func ReadBytes(name string) ([]byte, error) {
 	return data, nil
 }
 
+// ErrNoText is the error for a file that is not text, such as an archive or a Word document.
+var ErrNoText = errors.New("this is not a text file: save it as plain text in UTF-8")
+
 // Decode returns the text of a file's bytes.
 func Decode(data []byte) (string, error) {
-	if text, ok := decodeUTF16(data, false); ok {
-		return lineEnds(text), nil
-	}
-	if err := checkFormat(data); err != nil {
-		return "", err
-	}
-	return lineEnds(strings.TrimPrefix(string(data), utf8Mark)), nil
+	text, err := toUTF8(data)
+	return lineEnds(text), err
 }
 
-const utf8Mark = "\ufeff"
+// toUTF8 is [Decode] without changing the line ends.
+func toUTF8(data []byte) (string, error) {
+	text, _, err := transform.String(encoding.BOMOverride(transform.Nop), string(data))
+	if err != nil || strings.ContainsFunc(text, isBinary) {
+		return "", ErrNoText
+	}
+	return text, nil
+}
+
+// isBinary reports whether r is one of the first control characters, which no editor writes.
+func isBinary(r rune) bool { return r < '\t' }
 
 // lineEnds replaces the line ends of Windows and old Macs.
 func lineEnds(text string) string {

@@ -33,8 +33,6 @@ func TestDecode(t *testing.T) {
 		"byte-order mark":              []byte("\ufeff" + text),
 		"UTF-16 of Windows":            utf16Of(binary.LittleEndian, "\ufeff"+text),
 		"big-endian UTF-16":            utf16Of(binary.BigEndian, "\ufeff"+text),
-		"UTF-16 without a mark":        utf16Of(binary.LittleEndian, text),
-		"big-endian, without a mark":   utf16Of(binary.BigEndian, text),
 		"line ends of Windows":         []byte(strings.ReplaceAll(text, "\n", "\r\n")),
 		"UTF-16, line ends of Windows": utf16Of(binary.LittleEndian, "\ufeff"+strings.ReplaceAll(text, "\n", "\r\n")),
 		"line ends of old Macs":        []byte(strings.ReplaceAll(text, "\n", "\r")),
@@ -49,23 +47,17 @@ func TestDecode(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoTextIsNamed(t *testing.T) {
+func TestWhatIsNoTextIsRejected(t *testing.T) {
 	cert, key := certificate()
-	for want, data := range map[string][]byte{
-		"UTF-32":          []byte("\xff\xfe\x00\x00a\x00\x00\x00"),
-		"damaged UTF-16":  []byte("\xff\xfea\x00b"),
-		"Office document": []byte("PK\x03\x04\x14\x00"),
-		"rich text":       []byte(`{\rtf1\ansi token}`),
-		"PDF":             []byte("%PDF-1.7"),
-		"gzip":            []byte("\x1f\x8b\x08\x00\x00"),
-		"binary data":     []byte("abc\x00\x01"),
-		"openssl x509":    cert,
-		"openssl pkey":    key,
-		"openssl pkcs12":  {0x30, 0x07, 2, 1, 3, 0x30, 2, 5, 0},
+	for name, data := range map[string][]byte{
+		"UTF-32":                []byte("\xff\xfe\x00\x00a\x00\x00\x00"),
+		"UTF-16 without a mark": utf16Of(binary.LittleEndian, "token"),
+		"an Office document":    []byte("PK\x03\x04\x14\x00"),
+		"a binary certificate":  cert,
+		"a binary key":          key,
 	} {
-		var format *textfile.FormatError
-		if got, err := textfile.Decode(data); !errors.As(err, &format) || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q, %v; want an error with %q", got, err, want)
+		if got, err := textfile.Decode(data); !errors.Is(err, textfile.ErrNoText) {
+			t.Errorf("%s: got %q, %v", name, got, err)
 		}
 	}
 }
@@ -182,11 +174,10 @@ func TestSecret(t *testing.T) {
 	}
 }
 
-// certificate returns a certificate and its key, as DER.
+// certificate returns a certificate and its public key, as DER.
 func certificate() (cert, key []byte) {
-	c := testcert.New(testcert.Options{})
-	block, _ := pem.Decode(c.KeyPEM)
-	return c.TLS.Leaf.Raw, block.Bytes
+	leaf := testcert.New(testcert.Options{}).TLS.Leaf
+	return leaf.Raw, leaf.RawSubjectPublicKeyInfo
 }
 
 func TestKeyPair(t *testing.T) {
