@@ -82,9 +82,10 @@ func (c *APIConfig) check() error {
 	var m mistakes
 	limits := c.CallerLimits
 	m.want(c.Rate >= 0, "API.Rate is %v: want 0 (the default) or more", c.Rate)
-	m.want(limits.SendRate >= 0, "API.CallerLimits.SendRate is %v: want 0 (the default) or more", limits.SendRate)
-	m.want(limits.SendBurst >= 0, "API.CallerLimits.SendBurst is %d: want 0 (the default) or more", limits.SendBurst)
-	m.want(limits.MaxOutgoing >= 0, "API.CallerLimits.MaxOutgoing is %d: want 0 (the default) or more", limits.MaxOutgoing)
+	m.want(limits.SendRate >= 0, "{API.CallerLimits.SendRate} is %v: want 0 (the default) or more", limits.SendRate)
+	m.want(limits.SendBurst >= 0, "{API.CallerLimits.SendBurst} is %d: want 0 (the default) or more", limits.SendBurst)
+	m.want(limits.MaxOutgoing >= 0,
+		"{API.CallerLimits.MaxOutgoing} is %d: want 0 (the default) or more", limits.MaxOutgoing)
 	if c.ClientTLS != nil {
 		m = append(m, c.ClientTLS.checkServer("API.ClientTLS"))
 	}

@@ -2,12 +2,12 @@ package ringfleet
 
 import (
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/ringfleet/ringfleet/ice"
 	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/outbound/delivery"
+	"github.com/ringfleet/ringfleet/internal/sys/setting"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -26,26 +26,26 @@ func (c Config) Check() error {
 // mistakes collects the errors of a configuration.
 type mistakes []error
 
-// want adds an error unless ok is true.
+// want adds an error unless ok is true. The format names fields in braces; see package setting.
 func (m *mistakes) want(ok bool, format string, args ...any) {
 	if !ok {
-		*m = append(*m, fmt.Errorf("ringfleet: "+format, args...))
+		*m = append(*m, setting.Errorf("ringfleet", format, args...))
 	}
 }
 
 // check returns the errors of c, which has its defaults, except for the errors of checkRestart.
 func (c Config) check() error {
 	var m mistakes
-	m.want(invitation.Device(c.Name).Valid(), "Name %q: want 1 to %d bytes of the characters of a user id", c.Name,
+	m.want(invitation.Device(c.Name).Valid(), "{Name} %q: want 1 to %d bytes of the characters of a user id", c.Name,
 		invitation.MaxDevice)
 	for i, key := range c.TicketKeys {
-		m.want(len(key) >= minTicketKey, "TicketKeys[%d] has %d bytes: want %d or more", i, len(key), minTicketKey)
+		m.want(len(key) >= minTicketKey, "{TicketKeys}[%d] has %d bytes: want %d or more", i, len(key), minTicketKey)
 	}
 	if c.DemoPage {
 		m.want(c.isDevelopment(), "DemoPage is for nodes with auth.Development only: its phones log in without tokens")
 	}
 	if c.ServeTURN != nil {
-		m.want(c.ClientAddress != "" && c.ClientTLS != nil, "ServeTURN needs ClientAddress and ClientTLS")
+		m.want(c.ClientAddress != "" && c.ClientTLS != nil, "ServeTURN needs {ClientAddress} and ClientTLS")
 	}
 	if c.ClientTLS != nil {
 		m = append(m, c.ClientTLS.checkServer("ClientTLS"))
@@ -64,7 +64,7 @@ func (c Config) checkGateway() error {
 		m = append(m, err)
 	}
 	for _, proxy := range c.TrustedProxies {
-		m.want(proxy.Bits() != 0, "TrustedProxies: %s matches every address, so any client could forge its address", proxy)
+		m.want(proxy.Bits() != 0, "{TrustedProxies}: %s matches every address, so any client could forge its address", proxy)
 	}
 	if c.hasTURN() {
 		_, err := ice.New(c.TURN)
@@ -87,10 +87,10 @@ func (c Config) checkTimers() error {
 		{"CallGrace", c.CallGrace},
 	} {
 		m.want(t.value >= invitation.MinTimer && t.value <= invitation.MaxTimer,
-			"%s is %v: want %v to %v", t.name, t.value, invitation.MinTimer, invitation.MaxTimer)
+			"{"+t.name+"} is %v: want %v to %v", t.value, invitation.MinTimer, invitation.MaxTimer)
 	}
 	if d := c.NoMediaTimeout; d != Off {
-		m.want(d >= time.Second && d <= 24*time.Hour, "NoMediaTimeout is %v: want 1s to 24h, or Off for none", d)
+		m.want(d >= time.Second && d <= 24*time.Hour, "{NoMediaTimeout} is %v: want 1s to 24h, or {Off} for none", d)
 	}
 	return errors.Join(m...)
 }
@@ -98,9 +98,10 @@ func (c Config) checkTimers() error {
 func (c Config) checkLimits() error {
 	var m mistakes
 	users := c.UserLimits
-	m.want(users.SendRate > 0, "UserLimits.SendRate is %v: want more than 0", users.SendRate)
-	m.want(users.PairRate >= Off, "UserLimits.PairRate is %d: want 1 or more, or Off for no limit", users.PairRate)
-	m.want(c.LoginRatePerUser >= Off, "LoginRatePerUser is %d: want 1 or more, or Off for no limit", c.LoginRatePerUser)
+	m.want(users.SendRate > 0, "{UserLimits.SendRate} is %v: want more than 0", users.SendRate)
+	m.want(users.PairRate >= Off, "{UserLimits.PairRate} is %d: want 1 or more, or {Off} for no limit", users.PairRate)
+	m.want(c.LoginRatePerUser >= Off,
+		"{LoginRatePerUser} is %d: want 1 or more, or {Off} for no limit", c.LoginRatePerUser)
 	for _, n := range []struct {
 		name  string
 		value int
@@ -111,10 +112,10 @@ func (c Config) checkLimits() error {
 		{"MaxIncomingPerCaller", c.MaxIncomingPerCaller},
 		{"MaxDevices", c.MaxDevices},
 	} {
-		m.want(n.value > 0, "%s is %d: want 1 or more", n.name, n.value)
+		m.want(n.value > 0, "{"+n.name+"} is %d: want 1 or more", n.value)
 	}
 	m.want(c.MaxSessions >= 0 && c.MaxInvitations >= 0, "MaxSessions and MaxInvitations: want 0 (the default) or more")
 	m.want(c.MaxOutcomes >= 0 || c.API == nil,
-		"MaxOutcomes is %d, but the api needs outcomes: want 0 (the default) or more", c.MaxOutcomes)
+		"{MaxOutcomes} is %d, but the api needs outcomes: want 0 (the default) or more", c.MaxOutcomes)
 	return errors.Join(m...)
 }

@@ -3,7 +3,6 @@ package ringfleet
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 	"github.com/ringfleet/ringfleet/cluster/membership"
 	"github.com/ringfleet/ringfleet/internal/node/peers"
 	"github.com/ringfleet/ringfleet/internal/node/tuning"
+	"github.com/ringfleet/ringfleet/internal/sys/setting"
 )
 
 const defaultClusterName = "ringfleet"
@@ -105,7 +105,7 @@ func (c *ClusterConfig) check() error {
 	}
 	var errs []error
 	if c.JoinTimeout < 0 {
-		errs = append(errs, fmt.Errorf("ringfleet: Cluster.JoinTimeout is %v: want more than 0", c.JoinTimeout))
+		errs = append(errs, setting.Errorf("ringfleet", "{Cluster.JoinTimeout} is %v: want more than 0", c.JoinTimeout))
 	}
 	if c.TLS != nil {
 		errs = append(errs, c.TLS.checkLink())

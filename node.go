@@ -15,7 +15,6 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/node"
-	"github.com/ringfleet/ringfleet/internal/outbound/delivery"
 	"github.com/ringfleet/ringfleet/internal/sys/logsample"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -181,14 +180,6 @@ func (n *Node) EndSession(ctx context.Context, user invitation.User, session str
 // [ErrStatusUnknown], joined with the error of ctx.
 func (n *Node) InvitationStatus(ctx context.Context, id invitation.ID) (events.Validity, error) {
 	return n.node.InvitationStatus(ctx, id)
-}
-
-// Sinks returns the state of each sink of Config.Events, on this node.
-func (n *Node) Sinks() []delivery.SinkStatus {
-	if stream := n.node.Events(); stream != nil {
-		return stream.Status()
-	}
-	return nil
 }
 
 // EnableSink enables a sink of Config.Events, on this node, that was disabled because its receiver was gone. It reports

@@ -1,6 +1,10 @@
 package ringfleet
 
-import "errors"
+import (
+	"errors"
+
+	"github.com/ringfleet/ringfleet/internal/sys/setting"
+)
 
 // checkPush returns the errors in the settings of push notifications.
 func (c Config) checkPush() error {
@@ -9,11 +13,12 @@ func (c Config) checkPush() error {
 	}
 	errs := []error{c.Push.Check()}
 	if c.Events.Links == nil {
-		errs = append(errs, errors.New("ringfleet: Push.Apps needs Events.Links, because a woken app uses signed links to "+
-			"report that it rings, and to decline"))
+		errs = append(errs, setting.Errorf("ringfleet", "{Push.Apps} needs Events.Links, "+
+			"because a woken app uses signed links to report that it rings, and to decline"))
 	}
 	if c.Push.Store == nil && c.Store == nil {
-		errs = append(errs, errors.New("ringfleet: Push.Apps is set, but Store is not: registrations need a database"))
+		errs = append(errs, setting.Errorf("ringfleet",
+			"{Push.Apps} is set, but {Store} is not: registrations need a database"))
 	}
 	return errors.Join(errs...)
 }

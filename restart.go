@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/ringfleet/ringfleet/internal/sys/files/kept"
+	"github.com/ringfleet/ringfleet/internal/sys/setting"
 )
 
 // This file gives a node what it needs to outlast a restart: a store, that store's owner, and a key for tickets.
@@ -29,20 +30,20 @@ func (c Config) checkRestart() error {
 		return nil
 	}
 	var m mistakes
-	m.want(c.Store != nil || c.NoStore, "Store is not set, so a restart of all nodes would lose bills, missed calls, "+
-		"do-not-disturb and logouts: set Store to a database, or set NoStore")
+	m.want(c.Store != nil || c.NoStore, "{Store} is not set, so a restart of all nodes would lose bills, missed calls, "+
+		"do-not-disturb and logouts: set {Store} to a database, or set {NoStore}")
 	if c.Store != nil && c.storeFile() == "" {
-		m.want(c.DeploymentID != "", "DeploymentID is not set, so staging could use this database and ring your users' "+
-			"phones: give all nodes the same DeploymentID (an id: openssl rand -hex 8), or use an SQLite file")
+		m.want(c.DeploymentID != "", "{DeploymentID} is not set, so staging could use this database and ring your users' "+
+			"phones: give all nodes the same {DeploymentID} (an id: openssl rand -hex 8), or use an SQLite file")
 	}
 	switch {
 	case c.hasTicketSecret():
 	case c.Cluster != nil:
 		m.want(false, "the nodes have no key for the tickets of calls, so a call would lose its members and its time limit "+
-			"when a node stops: give all nodes the same TicketKeys or Cluster.GossipKeys")
+			"when a node stops: give all nodes the same {TicketKeys} or {Cluster.GossipKeys}")
 	default:
 		m.want(c.SpoolDir != "", "the node has no key for the tickets of calls, so a call would lose its members and its "+
-			"time limit in a restart: set TicketKeys, or set SpoolDir to a directory in which the node can keep a key")
+			"time limit in a restart: set {TicketKeys}, or set {SpoolDir} to a directory in which the node can keep a key")
 	}
 	return errors.Join(m...)
 }
@@ -66,8 +67,8 @@ func (c Config) ownTicketKey() ([]byte, error) {
 	path := filepath.Join(c.SpoolDir, ticketKeyFile)
 	text, err := kept.Value(path, base64.StdEncoding.EncodeToString(fresh))
 	if err != nil {
-		return nil, fmt.Errorf("ringfleet: cannot keep a key for the tickets of calls: %w: "+
-			"set SpoolDir to a directory that the node may write to, or set TicketKeys", err)
+		return nil, setting.Errorf("ringfleet", "cannot keep a key for the tickets of calls: %w: "+
+			"set {SpoolDir} to a directory that the node may write to, or set {TicketKeys}", err)
 	}
 	key, err := base64.StdEncoding.DecodeString(text)
 	if err != nil || len(key) < minTicketKey {
@@ -80,7 +81,7 @@ func (c Config) ownTicketKey() ([]byte, error) {
 func (c Config) deploymentID() (string, error) {
 	file := c.storeFile()
 	if file != "" && !isDirectory(filepath.Dir(file)) {
-		return "", fmt.Errorf("ringfleet: Store: the directory of %s does not exist", file)
+		return "", setting.Errorf("ringfleet", "{Store}: the directory of %s does not exist", file)
 	}
 	if c.DeploymentID != "" || file == "" {
 		return cmp.Or(c.DeploymentID, developmentDeploymentID), nil
@@ -88,11 +89,11 @@ func (c Config) deploymentID() (string, error) {
 	path := deploymentIDFile(file)
 	id, err := kept.Value(path, rand.Text())
 	if err != nil {
-		return "", fmt.Errorf("ringfleet: cannot keep the id of this deployment beside the database: %w: "+
-			"set Store to a file in a directory that the node may write to", err)
+		return "", setting.Errorf("ringfleet", "cannot keep the id of this deployment beside the database: %w: "+
+			"set {Store} to a file in a directory that the node may write to", err)
 	}
 	if !validDeploymentID.MatchString(id) {
-		return "", fmt.Errorf("ringfleet: %s has no id: restore the file, or set DeploymentID", path)
+		return "", setting.Errorf("ringfleet", "%s has no id: restore the file, or set {DeploymentID}", path)
 	}
 	return id, nil
 }

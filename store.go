@@ -24,19 +24,19 @@ var validDeploymentID = regexp.MustCompile(`^[\w.-]{0,64}$`)
 func (c Config) checkStore() error {
 	var m mistakes
 	m.want(validDeploymentID.MatchString(c.DeploymentID),
-		"DeploymentID is invalid: want up to 64 letters, digits, dots, hyphens and underscores")
+		"{DeploymentID} is invalid: want up to 64 letters, digits, dots, hyphens and underscores")
 	if r := c.HistoryRetention; r != 0 && r != Off {
-		m.want(r >= minRetention, "HistoryRetention is %v: want %v or more, or Off for no history", r, minRetention)
-		m.want(c.Store != nil, "HistoryRetention is set, but the node has no Store: history needs a database")
+		m.want(r >= minRetention, "{HistoryRetention} is %v: want %v or more, or {Off} for no history", r, minRetention)
+		m.want(c.Store != nil, "{HistoryRetention} is set, but the node has no {Store}: history needs a database")
 	}
-	m.want(c.Store == nil || !c.NoStore, "Store and NoStore are both set: set only one of them")
+	m.want(c.Store == nil || !c.NoStore, "{Store} and {NoStore} are both set: set only one of them")
 	if c.Store != nil && c.database().Dialect() == sqlstore.SQLite {
-		m.want(!c.Cluster.mayHaveOtherMachines(), "Store is an SQLite file, which other machines cannot share, but the "+
+		m.want(!c.Cluster.mayHaveOtherMachines(), "{Store} is an SQLite file, which other machines cannot share, but the "+
 			"gossip address is not on loopback: use a postgres:// URL for a cluster, or turn the gossip off for one node")
 	}
 	// The directory of an SQLite file is checked at the start, because systemd may create it only then.
 	if c.SpoolDir != "" && c.SpoolDir != filepath.Dir(c.storeFile()) {
-		m.want(isDirectory(c.SpoolDir), "SpoolDir: the directory %s does not exist", c.SpoolDir)
+		m.want(isDirectory(c.SpoolDir), "{SpoolDir}: the directory %s does not exist", c.SpoolDir)
 	}
 	return errors.Join(m...)
 }

@@ -2,11 +2,11 @@ package ringfleet
 
 import (
 	"crypto/tls"
-	"errors"
 	"fmt"
 
 	"github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/internal/sys/files/certs"
+	"github.com/ringfleet/ringfleet/internal/sys/setting"
 )
 
 // TLS has the files of a certificate. The node reads them again after a change, for new connections. If it fails to
@@ -56,10 +56,10 @@ func (t *TLS) checkServer(field string) error {
 // checkLink checks the settings between nodes.
 func (t *TLS) checkLink() error {
 	if t.Source != nil {
-		return errors.New("ringfleet: Cluster.TLS: Source is for clients only: want Cert, Key and CA")
+		return setting.Errorf("ringfleet", "{Cluster.TLS}: Source is for clients only: want Cert, Key and CA")
 	}
 	if t.CA == "" {
-		return errors.New("ringfleet: Cluster.TLS: want CA, because nodes check each other's certificates")
+		return setting.Errorf("ringfleet", "{Cluster.TLS}: want CA, because nodes check each other's certificates")
 	}
 	return t.link().Check()
 }

@@ -25,10 +25,6 @@ type Options struct {
 	OnRemoteInvitation func(*RemoteInvitation)
 	OnEvent            func(Event)
 
-	// Observer, if set, sees every step of the protocol, in order. It is called with the client locked:
-	// it must be quick, and must not call the client or its invitations.
-	Observer func(Observation)
-
 	// MaxInvitations bounds the live invitations of the client, incoming and outgoing, and the events that were not
 	// delivered. Above it, Send returns LIMIT_EXCEEDED and offers are ignored. The default is 10,000.
 	MaxInvitations int
@@ -63,6 +59,8 @@ type Options struct {
 	// Profile is the name and the picture that the other side of a call sees. It has an effect only on a node in
 	// development mode or in the same program. Other nodes take the profile from the token.
 	Profile invitation.Profile
+
+	observer func(observation) // see package internal/wire/inspect
 }
 
 // The shared default options. Of Device, a client reads only whether it is empty.
@@ -73,7 +71,7 @@ var (
 
 // shared returns the options with defaults. Clients with default options share one value, to save memory.
 func (o Options) shared() *Options {
-	if o.Observer == nil && o.MaxInvitations == 0 && o.MaxEnded == 0 && o.Linger == 0 && o.DialTimeout == 0 &&
+	if o.observer == nil && o.MaxInvitations == 0 && o.MaxEnded == 0 && o.Linger == 0 && o.DialTimeout == 0 &&
 		o.MaxBackoff == 0 && !o.CallWaiting && !o.Joinable && !o.Groups && o.HTTPClient == nil &&
 		o.Profile == (invitation.Profile{}) {
 		if o.Device != "" {
@@ -166,7 +164,7 @@ type lazyState struct {
 	refusals       uint8                   // tokens that were rejected since the last Welcome
 	tokenRefused   bool                    // see [TokenRefused]
 	hasRegistered  bool                    // RegisterPush has succeeded under a random device id
-	sleep          *sleep                  // nil: the clocks agree
+	sleep          *clockGap               // nil: the clocks agree
 	kept           []keptOffer             // offers that cannot be shown yet, the oldest first
 	gaveUpAt       time.Duration           // when an attempt to connect was abandoned; 0: never
 	forgetAt       time.Duration           // when to give up on live invitations; 0: never
@@ -335,10 +333,8 @@ func (c *Client) Events() <-chan Event {
 	return r.channel
 }
 
-// Query asks the node for the state of an invitation that this user sent or received. The client knows the states of
-// its own invitations; Query is for ids that come from elsewhere. NOT_FOUND is the error for an invitation that is
-// unknown, or not this user's.
-func (c *Client) Query(ctx context.Context, id invitation.ID) (protocol.Notice, error) {
+// query implements inspect.Query.
+func (c *Client) query(ctx context.Context, id invitation.ID) (protocol.Notice, error) {
 	if err := context.Cause(ctx); err != nil {
 		return protocol.Notice{}, err
 	}

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/wire/clienthook"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -16,7 +17,7 @@ type fixture struct {
 	node     *scriptedNode
 	client   *Client
 	events   *events
-	observed []Observation
+	observed []observation
 }
 
 func withClient(t *testing.T, options Options, test func(f *fixture)) {
@@ -25,7 +26,7 @@ func withClient(t *testing.T, options Options, test func(f *fixture)) {
 		f := &fixture{T: t, node: new(scriptedNode), events: new(events)}
 		options.User, options.Device = "alice", "phone"
 		options.OnEvent = f.events.add
-		options.Observer = func(o Observation) { f.observed = append(f.observed, o) }
+		options.observer = func(o observation) { f.observed = append(f.observed, o) }
 		f.client = New(f.node, options)
 		if err := f.client.Login(t.Context()); err != nil {
 			t.Fatal(err)
@@ -46,13 +47,13 @@ func (f *fixture) wantEvents(want ...EventKind) {
 	}
 }
 
-func (f *fixture) wantViolations(want ...Violation) {
+func (f *fixture) wantViolations(want ...clienthook.Violation) {
 	f.Helper()
 	synctest.Wait()
-	var got []Violation
+	var got []clienthook.Violation
 	f.client.mu.Lock() // held while the observer is called
 	for _, o := range f.observed {
-		if o.Step == StepViolation {
+		if o.Step == clienthook.StepViolation {
 			got = append(got, o.Violation)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/sleep"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -406,7 +407,7 @@ func (c *Client) replacedItself() bool {
 // reconnect retries until there is a connection or the session ends. It runs in a goroutine that exists only while the
 // client is away.
 func (c *Client) reconnect(ctx context.Context, end EndError, atOnce bool) {
-	for ; atOnce || wait(ctx, c.backoff(end)) == nil; atOnce = false {
+	for ; atOnce || sleep.For(ctx, c.backoff(end)); atOnce = false {
 		a := new(attempt)
 		err := c.connect(ctx, a)
 		if err == nil || ctx.Err() != nil {

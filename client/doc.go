@@ -95,6 +95,5 @@
 //
 // # Testing
 //
-// Implement [Carrier]: a hundred lines suffice for a fake node. [Options.Observer] sees every step of the protocol,
-// including views that the client hides from the application because they break the contract ([Violation]).
+// Implement [Carrier]: a hundred lines suffice for a fake node.
 package client

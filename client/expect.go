@@ -13,6 +13,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/device"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/sleep"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/push"
 )
@@ -87,8 +88,8 @@ func (c *Client) LoginFor(ctx context.Context, call *Call) error {
 		if err := c.loginFor(ctx, call); !errors.Is(err, ErrLoggedIn) {
 			return err
 		}
-		if err := wait(ctx, loginPoll); err != nil {
-			return err
+		if !sleep.For(ctx, loginPoll) {
+			return context.Cause(ctx)
 		}
 	}
 }

@@ -38,7 +38,7 @@ func TestQueryOfWhatIsForgotten(t *testing.T) {
 		f.link().takeSent()
 		found := make(chan error, 1)
 		go func() {
-			_, err := f.client.Query(f.Context(), r.ID())
+			_, err := f.client.query(f.Context(), r.ID())
 			found <- err
 		}()
 		query := f.wantRequest(protocol.Query)

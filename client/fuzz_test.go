@@ -265,7 +265,7 @@ func play(t *testing.T, data []byte) {
 		x := &fuzzRun{t: t, data: data, node: new(scriptedNode), ctx: ctx}
 		x.client = New(x.node, Options{
 			User: "alice", Device: "phone", MaxInvitations: 20, MaxEnded: 10, Linger: time.Minute,
-			Observer: func(Observation) {},
+			observer: func(observation) {},
 			OnEvent: func(ev Event) {
 				x.mu.Lock()
 				defer x.mu.Unlock()

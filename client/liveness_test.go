@@ -15,6 +15,7 @@ import (
 	"github.com/gobwas/ws"
 
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/sleep"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -90,7 +91,7 @@ func TestSilentNode(t *testing.T) {
 			n.ring(invitation.RemoteCanceled, false)
 		},
 		"a send":  func(ctx context.Context, _ *pingedNode, c *Client) { _ = c.NewLocalInvitation("bob").Send(ctx) },
-		"a query": func(ctx context.Context, _ *pingedNode, c *Client) { _, _ = c.Query(ctx, invitation.ID{2}) },
+		"a query": func(ctx context.Context, _ *pingedNode, c *Client) { _, _ = c.query(ctx, invitation.ID{2}) },
 		"a presence query": func(ctx context.Context, _ *pingedNode, c *Client) {
 			c.conn.socket.info.Store(&wire.Info{MaxPresence: 1})
 			_, _ = c.Presence(ctx, "bob")
@@ -231,8 +232,8 @@ func TestDialSilentAddress(t *testing.T) {
 					takes := c.takes[min(len(dialed), len(c.takes)-1)]
 					dialed = append(dialed, address)
 					mu.Unlock()
-					if err := wait(ctx, takes); err != nil {
-						return nil, err
+					if !sleep.For(ctx, takes) {
+						return nil, context.Cause(ctx)
 					}
 					ours, theirs := net.Pipe()
 					go n.serve(t, theirs)

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/sys/sleep"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -17,7 +18,7 @@ const loginPatience = 15 * time.Second
 // session ends.
 //
 // Login tries again while no node can be reached, the token function fails, or the node answers that it is too busy or
-// stopping. Each such failure is the event [LoginAttemptFailed]. A client without OnEvent, Events or an Observer logs
+// stopping. Each such failure is the event [LoginAttemptFailed]. A client without OnEvent or Events logs
 // each new cause with [slog.Default] instead. Logout and Close stop the attempts.
 //
 // Login tries until ctx is done, and the error then also wraps the last failure. If ctx has no deadline, Login also
@@ -108,7 +109,7 @@ func (c *Client) reportAttempt(ctx context.Context, err, previous error) {
 		c.mu.Unlock()
 		return
 	}
-	isHeard := c.onEvent != nil || c.readLazy().channel != nil || c.options.Observer != nil
+	isHeard := c.onEvent != nil || c.readLazy().channel != nil || c.options.observer != nil
 	c.emitSession(LoginAttemptFailed, err)
 	c.unlockAndFlush()
 	if !isHeard && (previous == nil || previous.Error() != err.Error()) {
@@ -126,7 +127,7 @@ func (c *Client) waitToLogIn(ctx context.Context, d time.Duration) {
 	}
 	c.writeLazy().cancelConnect = stop
 	c.mu.Unlock()
-	_ = wait(ctx, d) // Login looks at its context and the phase
+	sleep.For(ctx, d) // Login looks at its context and the phase
 }
 
 // failLogin leaves the phase connecting, and returns the error of Login. refused is the last failure that was retried.

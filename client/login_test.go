@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/sleep"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -57,8 +58,8 @@ func TestLoginEndsWithTheAnswer(t *testing.T) {
 				const dialTime = 2 * time.Second
 				c := New(dialFunc(func(ctx context.Context, login invitation.Login, r Receiver) (Link, error) {
 					time.AfterFunc(after, func() { wire.ReceiverOf(r).Receive(answer) })
-					if err := wait(ctx, dialTime); err != nil {
-						return nil, err
+					if !sleep.For(ctx, dialTime) {
+						return nil, context.Cause(ctx)
 					}
 					return (&scriptedNode{noWelcome: true}).Dial(ctx, login, r)
 				}), Options{User: "alice"})

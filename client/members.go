@@ -75,12 +75,6 @@ func (c *Client) rejectUnsupported() {
 	}
 }
 
-// SetAddition makes the invitation lead into a group call, with terms that a node has prepared. It is for the node's own
-// API; apps use [Call.Add]. After Send it returns ALREADY_SENT and changes nothing.
-func (l *LocalInvitation) SetAddition(a *protocol.Addition) error {
-	return l.set(func() { l.adds = a })
-}
-
 // releaseBranches ends the legs of an open call that another of its legs carries. Their invitations go on as adds.
 func (call *Call) releaseBranches(branches []*branch) {
 	p := call.phone()

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/wire/clienthook"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -17,37 +18,37 @@ func TestViolations(t *testing.T) {
 		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalReceivedByRemote})
 		f.wantViolations()
 		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalSentToRemote})
-		f.wantViolations(BackwardState)
+		f.wantViolations(clienthook.BackwardState)
 		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalRefusedByRemote, Verdict: true})
 		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalRefusedByRemote, Verdict: true})
 		f.wantViolations()
 		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalCanceled, Verdict: true})
-		f.wantViolations(OtherEnding)
+		f.wantViolations(clienthook.OtherEnding)
 		f.noticeLocal(l, protocol.Notice{Local: invitation.LocalReceivedByRemote})
-		f.wantViolations(BackwardState)
+		f.wantViolations(clienthook.BackwardState)
 		f.wantEvents(LocalInvitationReceivedByPeer, LocalInvitationRefused)
 
 		f.noticeLocal(f.sendInvitation(), protocol.Notice{Local: invitation.LocalAcceptedByRemote, Verdict: true})
-		f.wantViolations(AcceptedUnconfirmed)
+		f.wantViolations(clienthook.AcceptedUnconfirmed)
 		f.wantEvents(LocalInvitationAccepted)
 		f.link().takeSent()
 
 		r := f.receiveInvitation("1")
 		f.noticeRemote(r, protocol.Notice{Remote: invitation.RemoteAccepted})
-		f.wantViolations(AcceptedUnasked)
+		f.wantViolations(clienthook.AcceptedUnasked)
 		f.wantEvents()
 		f.noticeRemote(r, protocol.Notice{Remote: invitation.RemoteCanceled})
 		f.wantViolations()
 		f.noticeRemote(r, protocol.Notice{Remote: invitation.RemoteInvitationReceived})
-		f.wantViolations(OfferAfterEnd)
+		f.wantViolations(clienthook.OfferAfterEnd)
 		f.noticeRemote(r, protocol.Notice{Remote: invitation.RemoteAcceptSentToLocal})
-		f.wantViolations(BackwardState)
+		f.wantViolations(clienthook.BackwardState)
 		f.noticeRemote(r, protocol.Notice{Remote: invitation.RemoteAccepted})
-		f.wantViolations(OtherEnding)
+		f.wantViolations(clienthook.OtherEnding)
 		f.wantEvents(RemoteInvitationCanceled)
 
 		f.link().notice(protocol.Notice{ID: invitation.ID{5}, Side: invitation.Callee, Remote: invitation.RemoteCanceled})
-		f.wantViolations(UnshownEnding)
+		f.wantViolations(clienthook.UnshownEnding)
 		f.wantEvents()
 
 		forgotten := protocol.ForgottenNotice(l.ID(), invitation.Caller)
@@ -85,12 +86,12 @@ event ACCEPTED_BY_REMOTE none NONE LocalInvitationAccepted`, "\n")
 }
 
 func TestNamesOfStepsAndKinds(t *testing.T) {
-	for s := StepRequested; s <= StepIgnored; s++ {
+	for s := clienthook.StepRequested; s <= clienthook.StepIgnored; s++ {
 		if s.String() == "" {
 			t.Fatal(uint8(s))
 		}
 	}
-	for v := NoViolation; v <= AcceptedUnasked; v++ {
+	for v := clienthook.NoViolation; v <= clienthook.AcceptedUnasked; v++ {
 		if v.String() == "" {
 			t.Fatal(uint8(v))
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/sys/sleep"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -34,7 +35,7 @@ func queryNode[A wire.ReplyBody](ctx context.Context, c *Client, body wire.Reque
 		if _, isAnswer := errors.AsType[invitation.CallError](err); isAnswer || errors.Is(err, errors.ErrUnsupported) {
 			return none, err
 		}
-		if wait(ctx, firstBackoff) != nil { // the client may not have noticed the loss yet
+		if !sleep.For(ctx, firstBackoff) { // the client may not have noticed the loss yet
 			return none, fmt.Errorf("client: stopped waiting for the answer to a query: %w", context.Cause(ctx))
 		}
 	}
@@ -56,7 +57,7 @@ func untilAvailable[A any](ctx context.Context, query func() (A, error)) (none A
 		if retry, ok := errors.AsType[*RetryError](err); ok {
 			after = retry.After
 		}
-		if wait(ctx, after) != nil {
+		if !sleep.For(ctx, after) {
 			return none, fmt.Errorf("client: stopped waiting for the answer to a query: %w: %w", err, context.Cause(ctx))
 		}
 	}

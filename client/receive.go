@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/device"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/wire/clienthook"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -65,16 +66,16 @@ func (c *Client) sendReport(inv *common, w invitation.Word) {
 }
 
 func (c *Client) observeReport(inv *common, w invitation.Word) {
-	if c.options.Observer != nil {
-		c.observe(inv, Observation{Step: StepWord, Word: w, ID: w.ID, Side: w.Side})
+	if c.options.observer != nil {
+		c.observe(inv, observation{Step: clienthook.StepWord, Word: w, ID: w.ID, Side: w.Side})
 	}
 }
 
 // receiveNotice handles a notice that the node sent by itself.
 func (c *Client) receiveNotice(n *protocol.Notice) {
 	inv := c.byID.get(n.ID)
-	if c.options.Observer != nil {
-		c.observe(inv, Observation{Step: StepNoticed, Notice: n})
+	if c.options.observer != nil {
+		c.observe(inv, observation{Step: clienthook.StepNoticed, Notice: n})
 	}
 	switch {
 	case inv != nil && inv.side == n.Side && inv.expected():
@@ -121,7 +122,7 @@ func (c *Client) applyNotice(inv *common, n *protocol.Notice) {
 func (c *Client) receiveOffer(n *protocol.Notice) {
 	if w, ok := c.finalReports.find(n.ID, invitation.Callee); ok {
 		if !n.Remote.Terminal() {
-			c.observeViolation(nil, OfferAfterEnd, n)
+			c.observeViolation(nil, clienthook.OfferAfterEnd, n)
 		}
 		if !n.Settled {
 			c.sendReport(nil, w)
@@ -137,7 +138,7 @@ func (c *Client) receiveOffer(n *protocol.Notice) {
 			return
 		}
 		if !kept {
-			c.observeViolation(nil, UnshownEnding, n)
+			c.observeViolation(nil, clienthook.UnshownEnding, n)
 		}
 		var unshown device.Remote
 		report := unshown.Notice(n).Word
@@ -154,8 +155,8 @@ func (c *Client) admitOffer(n *protocol.Notice, keep bool) {
 		if keep {
 			c.keepOffer(n)
 		}
-		if c.options.Observer != nil {
-			c.observe(nil, Observation{Step: StepIgnored, Notice: n})
+		if c.options.observer != nil {
+			c.observe(nil, observation{Step: clienthook.StepIgnored, Notice: n})
 		}
 		return
 	}
@@ -206,9 +207,10 @@ func (c *Client) receiveAnswer(a *protocol.Answer) {
 	if p == nil || a.RequestID != p.call.RequestID {
 		return // a second answer to a request that was sent twice
 	}
-	if c.options.Observer != nil && p.call.Resumed == nil {
-		c.observe(p.inv, Observation{
-			Step: StepAnswered, Request: p.call.Request, Err: callError(a.Error, a.RetryAfter, a.Refusal), Notice: a.Notice,
+	if c.options.observer != nil && p.call.Resumed == nil {
+		c.observe(p.inv, observation{
+			Step: clienthook.StepAnswered, Request: p.call.Request, Err: callError(a.Error, a.RetryAfter, a.Refusal),
+			Notice: a.Notice,
 		})
 	}
 	if p.retryable(a.Error) {

@@ -6,10 +6,10 @@ import (
 	"io"
 	"net/http"
 	"net/textproto"
-	"strconv"
 	"strings"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/sys/web/retryafter"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -39,7 +39,8 @@ func (r *refusal) read(status int, _ []byte, answer io.Reader) {
 	if err != nil {
 		return
 	}
-	r.retryAfter = retryAfter(http.Header(header))
+	after, _ := retryafter.Parse(http.Header(header))
+	r.retryAfter = min(after, time.Hour)
 	switch location := header.Get("Location"); {
 	case location != "":
 		r.reason = "it redirects to " + location
@@ -48,22 +49,6 @@ func (r *refusal) read(status int, _ []byte, answer io.Reader) {
 		r.reason, _, _ = strings.Cut(strings.TrimSpace(string(body)), "\n")
 	}
 	r.reason = strings.ToValidUTF8(r.reason[:min(len(r.reason), maxReason)], "?")
-}
-
-// retryAfter returns the time of a Retry-After header, in either of its forms; at most an hour.
-func retryAfter(header http.Header) time.Duration {
-	value := header.Get("Retry-After")
-	after := time.Duration(0)
-	if seconds, err := strconv.ParseUint(value, 10, 32); err == nil {
-		after = time.Duration(seconds) * time.Second
-	} else if at, err := http.ParseTime(value); err == nil {
-		now, err := http.ParseTime(header.Get("Date")) // the server's clock, like the time in Retry-After
-		if err != nil {
-			now = time.Now()
-		}
-		after = at.Sub(now)
-	}
-	return min(max(after, 0), time.Hour)
 }
 
 // end returns the EndError for the status, and whether there is one.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/sys/sleep"
 	"github.com/ringfleet/ringfleet/internal/wire"
 )
 
@@ -69,7 +70,7 @@ func (l *socket) renew(ctx context.Context, remaining time.Duration, answers <-c
 			}
 			pause = state.RetryAfter
 		}
-		if wait(ctx, pause) != nil {
+		if !sleep.For(ctx, pause) {
 			return
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/wire/clienthook"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -83,12 +84,12 @@ func (c *Client) startRequest(p *pending) {
 	p.call.RequestID = c.requestID
 	c.pending.put(p)
 	p.interval = minRetryInterval
-	if c.options.Observer != nil {
-		step := StepRequested
+	if c.options.observer != nil {
+		step := clienthook.StepRequested
 		if p.call.Resumed != nil {
-			step = StepRepeated
+			step = clienthook.StepRepeated
 		}
-		c.observe(p.inv, Observation{Step: step, Request: p.call.Request})
+		c.observe(p.inv, observation{Step: step, Request: p.call.Request})
 	}
 	c.sendRequest(p)
 }
@@ -108,8 +109,8 @@ func (c *Client) resend(p *pending) {
 		call.Resumed = l.resumed()
 		p.resumedCall = &call
 	}
-	if c.options.Observer != nil {
-		c.observe(p.inv, Observation{Step: StepRepeated, Request: p.call.Request})
+	if c.options.observer != nil {
+		c.observe(p.inv, observation{Step: clienthook.StepRepeated, Request: p.call.Request})
 	}
 	c.sendRequest(p)
 }

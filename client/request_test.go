@@ -480,7 +480,7 @@ func TestQuery(t *testing.T) {
 		results := make(chan result, 1)
 		ask := func() *protocol.Call {
 			go func() {
-				n, err := f.client.Query(f.Context(), invitation.ID{7})
+				n, err := f.client.query(f.Context(), invitation.ID{7})
 				results <- result{n, err}
 			}()
 			return f.wantRequest(protocol.Query)
@@ -523,7 +523,7 @@ func TestNodeThatDoesNotKnowYet(t *testing.T) {
 		stop := errors.New("stop")
 		asked := make(chan error, 1)
 		go func() {
-			_, err := f.client.Query(ctx, invitation.ID{7})
+			_, err := f.client.query(ctx, invitation.ID{7})
 			asked <- err
 		}()
 		query := f.wantRequest(protocol.Query)

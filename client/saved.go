@@ -23,7 +23,8 @@ type Saved struct {
 	Invitations        []SavedInvitation
 	Video              bool
 	Profile            invitation.Profile
-	Addition           *protocol.Addition // only for a single invitation; see [LocalInvitation.SetAddition]
+
+	addition *protocol.Addition // only for an invitation that the node's API has sent into a group call
 }
 
 // SavedInvitation is the state of one invitation of a [Saved] call.
@@ -57,7 +58,7 @@ func (l *LocalInvitation) Save() Saved {
 	defer l.c.mu.Unlock()
 	s := Saved{
 		Stamp: l.c.stamp, Key: l.key, Content: l.content, ChannelID: l.channelID, Timers: l.limits(), Important: l.important,
-		Video: l.video, Profile: l.profile.OrZero(), Addition: l.adds,
+		Video: l.video, Profile: l.profile.OrZero(), addition: l.adds,
 	}
 	s.add(l)
 	return s
@@ -112,7 +113,7 @@ func (c *Client) RestoreLocal(s *Saved) (*LocalInvitation, error) {
 	l := c.NewLocalInvitation(s.Invitations[0].Callee)
 	l.key, l.keySet, l.content, l.channelID, l.timers, l.important =
 		s.Key, true, s.Content, s.ChannelID, new(s.Timers), s.Important
-	l.video, l.profile, l.adds = s.Video, s.Profile.OrNil(), s.Addition
+	l.video, l.profile, l.adds = s.Video, s.Profile.OrNil(), s.addition
 	l.restore(&s.Invitations[0])
 	return l, nil
 }

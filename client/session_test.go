@@ -219,7 +219,7 @@ func TestSendBeforeLogin(t *testing.T) {
 		if err := c.Logout(t.Context()); !errors.Is(err, ErrNotLoggedIn) {
 			t.Fatal(err)
 		}
-		if _, err := c.Query(t.Context(), invitation.ID{1}); !errors.Is(err, ErrNotLoggedIn) {
+		if _, err := c.query(t.Context(), invitation.ID{1}); !errors.Is(err, ErrNotLoggedIn) {
 			t.Fatal(err)
 		}
 	})

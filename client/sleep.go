@@ -18,8 +18,8 @@ const (
 	clockCheckInterval = time.Second     // while invitations are live
 )
 
-// sleep is a gap between the clocks that the client has neither ignored nor added to its clock yet.
-type sleep struct {
+// clockGap is a gap between the clocks that the client has neither ignored nor added to its clock yet.
+type clockGap struct {
 	gap  time.Duration
 	busy *busy // what SetBusy had set before the gap
 }
@@ -42,7 +42,7 @@ func (c *Client) checkClock() {
 	if gap > maxClockDrift {
 		r := c.writeLazy()
 		if r.sleep == nil {
-			r.sleep = &sleep{busy: r.busy}
+			r.sleep = &clockGap{busy: r.busy}
 		}
 		r.sleep.gap += gap
 		for inv := c.live.first; inv != nil; inv = inv.next {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/wire/clienthook"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -53,7 +54,7 @@ func TestSettledInvitationNeverRingsAgain(t *testing.T) {
 			f.Fatalf("sent %v", sent)
 		}
 		f.wantEvents()
-		f.wantViolations(OfferAfterEnd)
+		f.wantViolations(clienthook.OfferAfterEnd)
 	})
 }
 

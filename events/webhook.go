@@ -8,10 +8,11 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"strconv"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/sys/setting"
 	"github.com/ringfleet/ringfleet/internal/sys/web/hook"
+	"github.com/ringfleet/ringfleet/internal/sys/web/retryafter"
 )
 
 // The content types of the requests to a webhook.
@@ -89,11 +90,11 @@ func (w *Webhook) Deliver(ctx context.Context, batch []Encoded) error {
 	}
 	defer answer.Body.Close()
 	_, _ = io.CopyN(io.Discard, answer.Body, maxAnswer)
-	return checkAnswer(answer, now)
+	return checkAnswer(answer)
 }
 
 // checkAnswer returns the error that a response stands for.
-func checkAnswer(answer *http.Response, now time.Time) error {
+func checkAnswer(answer *http.Response) error {
 	status := answer.StatusCode
 	err := fmt.Errorf("events: webhook: answered %d", status)
 	switch {
@@ -102,9 +103,9 @@ func checkAnswer(answer *http.Response, now time.Time) error {
 	case status == http.StatusGone:
 		return fmt.Errorf("%w: %w", ErrGone, err)
 	case status == http.StatusUnsupportedMediaType:
-		return fmt.Errorf("%w: the receiver does not accept the Content-Type: see --webhook-content-type", err)
+		return fmt.Errorf("%w: the receiver does not accept the Content-Type: see %s", err, setting.Name("ContentType"))
 	case status == http.StatusTooManyRequests, status == http.StatusServiceUnavailable:
-		if after, ok := retryAfter(answer.Header.Get("Retry-After"), now); ok {
+		if after, ok := retryafter.Parse(answer.Header); ok {
 			return &RetryError{After: after, Err: err}
 		}
 		if status == http.StatusTooManyRequests {
@@ -115,15 +116,6 @@ func checkAnswer(answer *http.Response, now time.Time) error {
 		return fmt.Errorf("%w: %w", ErrRejected, err)
 	}
 	return err
-}
-
-// retryAfter parses a Retry-After header: a number of seconds, or a date.
-func retryAfter(text string, now time.Time) (time.Duration, bool) {
-	if seconds, err := strconv.ParseUint(text, 10, 32); err == nil {
-		return time.Duration(seconds) * time.Second, true
-	}
-	at, err := http.ParseTime(text)
-	return max(at.Sub(now), 0), err == nil
 }
 
 // body returns the body of a request, and its type.

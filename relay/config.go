@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"crypto/tls"
 	"errors"
-	"fmt"
 	"log/slog"
 	"net/netip"
 	"time"
 
 	"github.com/ringfleet/ringfleet/ice"
+	"github.com/ringfleet/ringfleet/internal/sys/setting"
 )
 
 // The defaults of [Config].
@@ -74,34 +74,34 @@ func (c Config) Check() error {
 	var errs []error
 	want := func(ok bool, format string, values ...any) {
 		if !ok {
-			errs = append(errs, fmt.Errorf("relay: "+format, values...))
+			errs = append(errs, setting.Errorf("relay", format, values...))
 		}
 	}
 	families := map[int]bool{}
 	for _, ip := range c.PublicIPs {
 		unicast := ip.IsGlobalUnicast() || ip.IsLoopback()
-		want(unicast && ip == plain(ip), "PublicIPs has %s: want the address at which peers reach this machine", ip)
-		want(!families[ip.BitLen()], "PublicIPs has %v: want at most one IPv4 and one IPv6 address", c.PublicIPs)
+		want(unicast && ip == plain(ip), "{PublicIPs} has %s: want the address at which peers reach this machine", ip)
+		want(!families[ip.BitLen()], "{PublicIPs} has %v: want at most one IPv4 and one IPv6 address", c.PublicIPs)
 		families[ip.BitLen()] = true
 	}
 	for _, p := range c.AllowedPeers {
-		want(p.Bits() > 0 && !p.Addr().Is4In6(), "AllowedPeers has %s: want a specific network, such as 10.1.0.0/16", p)
+		want(p.Bits() > 0 && !p.Addr().Is4In6(), "{AllowedPeers} has %s: want a specific network, such as 10.1.0.0/16", p)
 	}
 	want(c.MinPort <= c.MaxPort, "MinPort is %d: want at most MaxPort, which is %d", c.MinPort, c.MaxPort)
-	want(c.SecretOverlap > 0, "SecretOverlap is %v: want more than 0", c.SecretOverlap)
-	want(c.UserAllocations > 0, "UserAllocations is %d: want 0 or more", c.UserAllocations)
-	want(c.UserMbps > 0 && c.UserMbps <= maxUserMbps, "UserMbps is %d: want 0 to %d", c.UserMbps, maxUserMbps)
+	want(c.SecretOverlap > 0, "{SecretOverlap} is %v: want more than 0", c.SecretOverlap)
+	want(c.UserAllocations > 0, "{UserAllocations} is %d: want 0 or more", c.UserAllocations)
+	want(c.UserMbps > 0 && c.UserMbps <= maxUserMbps, "{UserMbps} is %d: want 0 to %d", c.UserMbps, maxUserMbps)
 	return errors.Join(errs...)
 }
 
 func (c Config) checkComplete() error {
 	switch {
 	case c.Address == "" && c.TLSAddress == "" && !c.SharedPort:
-		return errors.New("relay: want Address or TLSAddress")
+		return setting.Errorf("relay", "want {Address} or {TLSAddress}")
 	case c.TLSAddress != "" && c.TLS == nil:
-		return errors.New("relay: TLSAddress needs TLS")
+		return setting.Errorf("relay", "{TLSAddress} needs TLS")
 	case len(c.PublicIPs) == 0:
-		return errors.New("relay: want PublicIPs")
+		return setting.Errorf("relay", "want {PublicIPs}")
 	case c.Secret == nil || len(c.Secret()) == 0:
 		return errors.New("relay: want a Secret")
 	}

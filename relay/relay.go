@@ -20,6 +20,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/sys/logsample"
 	"github.com/ringfleet/ringfleet/internal/sys/ratelimit"
+	"github.com/ringfleet/ringfleet/internal/sys/setting"
 )
 
 const (
@@ -92,12 +93,12 @@ func start(config Config, now func() time.Time) (*Server, error) {
 func (s *Server) listen() (err error) {
 	if s.config.Address != "" {
 		if s.tcp, s.udp, err = listenBoth(s.config.Address); err != nil {
-			return fmt.Errorf("relay: Address: %w", err)
+			return setting.Errorf("relay", "{Address}: %w", err)
 		}
 	}
 	if s.config.TLSAddress != "" {
 		if s.tls, err = net.Listen("tcp", s.config.TLSAddress); err != nil {
-			return fmt.Errorf("relay: TLSAddress: %w", err)
+			return setting.Errorf("relay", "{TLSAddress}: %w", err)
 		}
 	}
 	return nil

@@ -13,6 +13,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/internal/wire"
+	"github.com/ringfleet/ringfleet/internal/wire/clienthook"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -342,7 +343,7 @@ func TestPanicAndLimits(t *testing.T) {
 				panics--
 				return panics == 0
 			}
-			if _, err := alice.Query(t.Context(), invitation.NewID("alice", "a", "none")); panics > 0 {
+			if _, err := clienthook.Query(t.Context(), alice.Client, invitation.NewID("alice", "a", "none")); panics > 0 {
 				t.Errorf("the home has not panicked: the query was answered %v", err)
 			}
 			sleep(5 * time.Second)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/cluster"
+	"github.com/ringfleet/ringfleet/internal/sys/setting"
 )
 
 // The limits of a [Config]; together they fit into the 512 bytes of metadata that gossip carries.
@@ -174,23 +175,23 @@ var validZone = regexp.MustCompile(`^[\w.:/-]*$`)
 
 func (c *Config) check() error {
 	for _, f := range []struct {
-		what, value string
-		most        int
+		field, value string
+		most         int
 	}{
-		{"cluster", c.Cluster, MaxCluster},
-		{"namespace", c.Namespace, MaxCluster},
-		{"zone", c.Zone, MaxCluster},
-		{"name", c.Name, MaxName},
-		{"peer address", c.Peer, MaxAddress},
-		{"gateway address", c.Gateway, MaxAddress},
-		{"build", c.Build, MaxBuild},
+		{"Cluster.Name", c.Cluster, MaxCluster},
+		{"Cluster.Namespace", c.Namespace, MaxCluster},
+		{"Cluster.Zone", c.Zone, MaxCluster},
+		{"Name", c.Name, MaxName},
+		{"Cluster.PeerAdvertise", c.Peer, MaxAddress},
+		{"Cluster.ClientAdvertise", c.Gateway, MaxAddress},
+		{"Cluster.Build", c.Build, MaxBuild},
 	} {
 		if len(f.value) > f.most {
-			return fmt.Errorf("membership: the %s has %d bytes; at most %d", f.what, len(f.value), f.most)
+			return setting.Errorf("membership", "{"+f.field+"} has %d bytes; at most %d", len(f.value), f.most)
 		}
 	}
 	if !validZone.MatchString(c.Zone) { // a space or an unexpanded variable would silently name another zone
-		return fmt.Errorf("membership: the zone is %q: want letters, digits and the characters -_.:/", c.Zone)
+		return setting.Errorf("membership", "{Cluster.Zone} is %q: want letters, digits and the characters -_.:/", c.Zone)
 	}
 	if c.Name == "" {
 		return errors.New("membership: a node needs a name that it keeps over restarts")
@@ -200,14 +201,13 @@ func (c *Config) check() error {
 			c.Timing.ProbeTimeout, c.Timing.Probe)
 	}
 	if c.Advertise != "" {
-		ip, port, err := splitAddress("the advertised address", c.Advertise)
+		ip, port, err := splitAddress("{Cluster.GossipAdvertise}", c.Advertise)
 		if err != nil {
 			return err
 		}
 		if port == 0 || net.ParseIP(ip).IsUnspecified() {
-			return fmt.Errorf("membership: the advertised address %s is not reachable for other nodes: want an IP of "+
-				"this machine, "+
-				"and a port", c.Advertise)
+			return setting.Errorf("membership", "{Cluster.GossipAdvertise} %s is not reachable for other nodes: "+
+				"want an IP of this machine, and a port", c.Advertise)
 		}
 	}
 	for i, key := range c.Keys {
@@ -230,7 +230,7 @@ func checkKey(key []byte) error {
 	return nil
 }
 
-// splitAddress parses an IP:port. The argument what names the address in the error.
+// splitAddress parses an IP:port. The argument what names the address in the error, and may be a {Field}.
 func splitAddress(what, address string) (ip string, port int, err error) {
 	ip, text, err := net.SplitHostPort(address)
 	if err == nil && net.ParseIP(ip) == nil {
@@ -242,7 +242,7 @@ func splitAddress(what, address string) (ip string, port int, err error) {
 		port = int(n)
 	}
 	if err != nil {
-		return "", 0, fmt.Errorf("membership: %s %q is not IP:port: %w", what, address, err)
+		return "", 0, setting.Errorf("membership", what+" %q is not IP:port: %w", address, err)
 	}
 	return ip, port, nil
 }

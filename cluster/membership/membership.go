@@ -128,7 +128,7 @@ func (m *Membership) create() error {
 	}
 	c.AdvertisePort = c.BindPort
 	if m.config.Advertise != "" {
-		c.AdvertiseAddr, c.AdvertisePort, err = splitAddress("the advertised address", m.config.Advertise)
+		c.AdvertiseAddr, c.AdvertisePort, err = splitAddress("{Cluster.GossipAdvertise}", m.config.Advertise)
 	} else {
 		c.AdvertiseAddr, err = m.config.findAdvertised(m.ctx)
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/verify/forms"
+	"github.com/ringfleet/ringfleet/internal/wire/inspect"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -129,7 +130,8 @@ func TestGetBusyUser(t *testing.T) {
 		bob.SetDoNotDisturb(t.Context(), 2*time.Hour, "later")); err != nil {
 		t.Fatal(err)
 	}
-	_, _ = bob.Query(t.Context(), invitation.NewID("bob", "desk", "none")) // waits until the node has handled the Busy
+	// The query waits until the node has handled the Busy.
+	_, _ = inspect.Query(t.Context(), bob, invitation.NewID("bob", "desk", "none"))
 	_, out, errs := ringctl("get", "user", "bob")
 	const want = `do not disturb +[12]h\w+ +later +do_not_disturb\ndevice desk +\w+ +in a call +setting`
 	if !regexp.MustCompile(want).MatchString(out) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/command/guide"
+	"github.com/ringfleet/ringfleet/internal/wire/inspect"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -31,9 +32,9 @@ func runDemo(ctx context.Context, o *options, out io.Writer) error {
 	t := newTrace(out)
 	connect := func(name string) (*client.Client, error) {
 		user := invitation.User(name + "-" + suffix)
-		c := client.New(carrier, client.Options{
-			User: user, Device: invitation.Device(name + "s-phone"), Observer: t.observer(invitation.User(name)),
-		})
+		c := client.New(carrier, inspect.Observed(t.observer(invitation.User(name)), client.Options{
+			User: user, Device: invitation.Device(name + "s-phone"),
+		}))
 		return c, login(ctx, c, t) // a client that has not logged in needs no Close
 	}
 	alice, err := connect("alice")

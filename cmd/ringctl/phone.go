@@ -14,6 +14,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/command/printable"
+	"github.com/ringfleet/ringfleet/internal/wire/inspect"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -54,9 +55,9 @@ func runPhone(ctx context.Context, o *options, in io.Reader, out io.Writer) erro
 	t := newTrace(out)
 	h := &handset{ctx: ctx, trace: t, sessionEnded: make(chan error, 1)}
 	user := invitation.User(o.user)
-	h.client = client.New(carrier, client.Options{
-		User: user, Device: invitation.Device(o.device), Observer: t.observer(user),
-	})
+	h.client = client.New(carrier, inspect.Observed(t.observer(user), client.Options{
+		User: user, Device: invitation.Device(o.device),
+	}))
 	defer h.client.Close()
 	h.client.OnRemoteInvitation(h.onInvitation)
 	h.client.OnEvent(func(e client.Event) {

@@ -6,9 +6,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/command/printable"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/wire/clienthook"
+	"github.com/ringfleet/ringfleet/internal/wire/inspect"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -39,8 +40,8 @@ func (t *trace) printf(format string, args ...any) {
 }
 
 // observer returns the Observer for a user's client.
-func (t *trace) observer(user invitation.User) func(client.Observation) {
-	return func(o client.Observation) {
+func (t *trace) observer(user invitation.User) func(inspect.Observation) {
+	return func(o inspect.Observation) {
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		text := t.describe(withAnswerState(o))
@@ -53,8 +54,8 @@ func (t *trace) observer(user invitation.User) func(client.Observation) {
 
 // withAnswerState returns o with the state that follows the answer to a send. The client reports the state from before
 // the answer.
-func withAnswerState(o client.Observation) client.Observation {
-	if o.Step == client.StepAnswered && o.Request == protocol.Send && o.Err == nil &&
+func withAnswerState(o inspect.Observation) inspect.Observation {
+	if o.Step == clienthook.StepAnswered && o.Request == protocol.Send && o.Err == nil &&
 		o.LocalState == invitation.LocalIdle {
 		o.LocalState = invitation.LocalSentToRemote
 		if o.Notice != nil {
@@ -65,19 +66,19 @@ func withAnswerState(o client.Observation) client.Observation {
 }
 
 // describe returns the line for an observation, "" for one that is not printed.
-func (t *trace) describe(o client.Observation) string {
+func (t *trace) describe(o inspect.Observation) string {
 	state := t.state(o)
 	switch o.Step {
-	case client.StepRequested:
+	case clienthook.StepRequested:
 		return fmt.Sprintf("→ %v%s", o.Request, state)
-	case client.StepRepeated:
+	case clienthook.StepRepeated:
 		return fmt.Sprintf("→ %v, again", o.Request)
-	case client.StepAnswered:
+	case clienthook.StepAnswered:
 		if o.Err != nil {
 			return fmt.Sprintf("← answer: %v%s", o.Err, state)
 		}
 		return fmt.Sprintf("← answer: %v OK%s", o.Request, state)
-	case client.StepWord:
+	case clienthook.StepWord:
 		switch o.Word.Kind {
 		case invitation.WordSeen:
 			return "→ report: seen" + state
@@ -89,23 +90,23 @@ func (t *trace) describe(o client.Observation) string {
 			return fmt.Sprintf("→ report: %v, for a node that has lost the invitation", o.Word.Kind)
 		case invitation.NoWord:
 		}
-	case client.StepEvent:
+	case clienthook.StepEvent:
 		text := "★ " + o.Event.String()
 		if o.Err != nil {
 			text += fmt.Sprintf(" (%v)", o.Err)
 		}
 		return text + state
-	case client.StepViolation:
+	case clienthook.StepViolation:
 		return fmt.Sprintf("!! the node broke the contract: %v", o.Violation)
-	case client.StepIgnored:
+	case clienthook.StepIgnored:
 		return "  (ignored an offer)"
-	case client.StepNoticed:
+	case clienthook.StepNoticed:
 	}
 	return ""
 }
 
 // state returns the state of the invitation, or "" if that state was the last one printed.
-func (t *trace) state(o client.Observation) string {
+func (t *trace) state(o inspect.Observation) string {
 	var call any
 	var text string
 	switch {

@@ -4,10 +4,9 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"net/netip"
 	"strconv"
-	"strings"
 
+	"github.com/ringfleet/ringfleet/internal/sys/ipaddr"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -22,7 +21,7 @@ func (Development) Authenticate(_ context.Context, r Request) (Identity, error) 
 	if !r.Address.IsValid() {
 		return Identity{User: r.User, Profile: r.Profile}, nil // a pipe of this process
 	}
-	if r.Forwarded || !r.Address.Unmap().IsLoopback() || r.Host != "" && !isLoopback(hostOf(r.Host)) {
+	if r.Forwarded || !r.Address.Unmap().IsLoopback() || r.Host != "" && !ipaddr.IsLoopback(r.Host) {
 		return Identity{}, fmt.Errorf("%w: %w", ErrNotLocal, &invitation.Refusal{
 			Cause: invitation.NotLocal, Message: notLocal(r),
 		})
@@ -50,19 +49,6 @@ func notLocal(r Request) string {
 		text, port, port, port)
 }
 
-func isLoopback(host string) bool {
-	ip, err := netip.ParseAddr(host)
-	return host == "localhost" || err == nil && ip.Unmap().IsLoopback()
-}
-
-// hostOf returns a Host header without its port.
-func hostOf(host string) string {
-	if name, _, err := net.SplitHostPort(host); err == nil {
-		return name
-	}
-	return strings.Trim(host, "[]")
-}
-
 // CheckLoopback returns an error if other machines can reach address, which has the form for net.Listen. It resolves no
 // names, and accepts only "localhost". An address without a host means all interfaces, and is rejected.
 func CheckLoopback(address string) error {
@@ -70,7 +56,7 @@ func CheckLoopback(address string) error {
 	if err != nil {
 		return fmt.Errorf("auth: listen address %q: %w", address, err)
 	}
-	if isLoopback(host) {
+	if ipaddr.IsLoopback(host) {
 		return nil
 	}
 	return fmt.Errorf("auth: development authentication lets anybody log in as any user, and would listen on %q, "+

@@ -16,6 +16,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/sys/files/redact"
 	"github.com/ringfleet/ringfleet/internal/sys/files/textfile"
+	"github.com/ringfleet/ringfleet/internal/sys/ipaddr"
 	"github.com/ringfleet/ringfleet/internal/sys/web/hook"
 )
 
@@ -110,7 +111,7 @@ func NewJWKS(c JWKSConfig) (*JWKS, error) {
 
 // isSecure reports whether a fetch is safe from changes on the network.
 func isSecure(u *url.URL) bool {
-	return u.Scheme == "https" || u.Scheme == "http" && isLoopback(u.Hostname())
+	return u.Scheme == "https" || u.Scheme == "http" && ipaddr.IsLoopback(u.Hostname())
 }
 
 // Refresh fetches the set, or waits for the current fetch, and returns its error. Within [JWKSInterval] of the last

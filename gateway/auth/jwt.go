@@ -11,6 +11,7 @@ import (
 
 	"github.com/golang-jwt/jwt/v5"
 
+	"github.com/ringfleet/ringfleet/internal/sys/setting"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -68,8 +69,9 @@ func NewJWT(c JWTConfig) (*JWT, error) {
 		return nil, fmt.Errorf("auth: %d token keys: want 1 to %d", len(c.Keys), MaxKeys)
 	}
 	if c.JWKS != nil && c.Issuer == "" {
-		return nil, errors.New("auth: JWKS needs Issuer, because other tenants of a provider may use the same keys: " +
-			"set Issuer to the iss of your tokens, or use a public key of your own")
+		return nil, setting.Errorf("auth", "{JWKS} needs {Issuer}, because other tenants of a provider "+
+			"may use the same keys: "+
+			"set {Issuer} to the iss of your tokens, or use a public key of your own")
 	}
 	c.Audience = cmp.Or(c.Audience, DefaultAudience)
 	if c.Leeway < 0 {

@@ -3,7 +3,6 @@ package gateway
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"net/http"
 	"net/netip"
@@ -12,6 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/sys/osproc"
+	"github.com/ringfleet/ringfleet/internal/sys/setting"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -82,7 +82,7 @@ type Config struct {
 	// UNAVAILABLE, unless AllowUndecided is set.
 	//
 	// Without MaySee it is also called for each user of a presence query, because a caller may only see the presence of
-	// users that it may invite. Then ctx is done after 30 s, and fewer calls run at once the slower they return.
+	// users that it may invite. Then ctx is done after 30 s, and PresenceQuestions bounds the concurrent calls.
 	MayInvite func(ctx context.Context, caller, callee invitation.User) (bool, error)
 	// Decide replaces MayInvite, and all that is said about MayInvite applies to it. It also learns what the question
 	// is about, and can give a call a time limit.
@@ -220,8 +220,10 @@ type Config struct {
 	// do-not-disturb; the burst is ten seconds' worth. The default is 2. If it is negative, clients cannot query presence,
 	// and the other queries have the default rate.
 	PresenceRate int
-	FrameRate    int // frames per second of one WebSocket connection; default 100
-	FrameBurst   int // frames at once; default 3,000
+	// PresenceQuestions bounds the concurrent calls of the hooks for presence queries, on all nodes together; default 16.
+	PresenceQuestions int
+	FrameRate         int // frames per second of one WebSocket connection; default 100
+	FrameBurst        int // frames at once; default 3,000
 	// LocalRate bounds the requests per second of one in-process connection; the burst is two seconds' worth. The default
 	// is no bound, because the program is trusted.
 	LocalRate int
@@ -293,6 +295,7 @@ func (c Config) WithDefaults() Config {
 	def(&c.MaxLocal, 4_000_000)
 	def(&c.LoginRate, 5_000)
 	def(&c.PresenceRate, defaultPresenceRate)
+	def(&c.PresenceQuestions, 16)
 	def(&c.FrameRate, 100)
 	def(&c.FrameBurst, 3_000)
 	def(&c.MaxDelay, 100*time.Millisecond)
@@ -331,7 +334,7 @@ func (c Config) Check() error {
 	var errs []error
 	want := func(ok bool, format string, args ...any) {
 		if !ok {
-			errs = append(errs, fmt.Errorf("gateway: "+format, args...))
+			errs = append(errs, setting.Errorf("ringfleet", format, args...))
 		}
 	}
 	want(c.MayInvite == nil || c.Decide == nil, "MayInvite and Decide are both set: set only one of them")
@@ -349,10 +352,10 @@ func (c Config) Check() error {
 		{"ExpiryWarning", c.ExpiryWarning},
 		{"RetryAfter", c.RetryAfter},
 	} {
-		want(d.value > 0 && d.value <= time.Hour, "%s is %v: want more than 0, at most 1 h", d.name, d.value)
+		want(d.value > 0 && d.value <= time.Hour, "{"+d.name+"} is %v: want more than 0, at most 1 h", d.value)
 	}
 	want(c.PingInterval < c.IdleTimeout,
-		"PingInterval %v is not below IdleTimeout %v: a silent client could not answer in time",
+		"{PingInterval} %v is not below {IdleTimeout} %v: a silent client could not answer in time",
 		c.PingInterval, c.IdleTimeout)
 	want(c.MaxFrame >= minFrame && c.MaxFrame <= maxFrame, "MaxFrame is %d: want %d to %d bytes", c.MaxFrame, minFrame,
 		maxFrame)
@@ -368,19 +371,20 @@ func (c Config) Check() error {
 		{"MaxPending", c.MaxPending},
 		{"MaxLocal", c.MaxLocal},
 		{"LoginRate", c.LoginRate},
+		{"PresenceQuestions", c.PresenceQuestions},
 		{"FrameRate", c.FrameRate},
 		{"FrameBurst", c.FrameBurst},
 		{"DrainRate", c.DrainRate},
 	} {
-		want(n.value > 0, "%s is %d: want 1 or more", n.name, n.value)
+		want(n.value > 0, "{"+n.name+"} is %d: want 1 or more", n.value)
 	}
 	for _, origin := range c.Origins {
 		err := CheckOrigin(origin)
 		want(err == nil, "Origins: %v", err)
 	}
-	want(c.MaxPerAddress >= 0, "MaxPerAddress is %d: want 0 (no bound) or more", c.MaxPerAddress)
-	want(c.LoginRatePerAddress >= 0, "LoginRatePerAddress is %d: want 0 (no bound) or more", c.LoginRatePerAddress)
-	want(c.LoginRatePerUser >= 0, "LoginRatePerUser is %d: want 0 (no bound) or more", c.LoginRatePerUser)
+	want(c.MaxPerAddress >= 0, "{MaxConnectionsPerAddress} is %d: want 0 (no bound) or more", c.MaxPerAddress)
+	want(c.LoginRatePerAddress >= 0, "{LoginRatePerAddress} is %d: want 0 (no bound) or more", c.LoginRatePerAddress)
+	want(c.LoginRatePerUser >= 0, "{LoginRatePerUser} is %d: want 0 (no bound) or more", c.LoginRatePerUser)
 	want(c.LocalRate >= 0, "LocalRate is %d: want 0 (no bound) or more", c.LocalRate)
 	want(c.Timers.InBounds(), "Timers %+v: want %v to %v each", c.Timers, invitation.MinTimer, invitation.MaxTimer)
 	return errors.Join(errs...)

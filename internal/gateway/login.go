@@ -11,6 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/sys/mono"
+	"github.com/ringfleet/ringfleet/internal/sys/setting"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -131,7 +132,7 @@ func badUser(user invitation.User) *rejection {
 func ignoredToken() *rejection {
 	r := reject(invitation.EndBadLogin, invitation.UserID)
 	r.ending.Refusal.Message = "the login names no user, and the node has taken none from the token. " +
-		"A node in development mode ignores tokens: name a user, or start the node with --auth jwt"
+		setting.Text("A node in development mode ignores tokens: name a user, or start the node with {Authenticator}")
 	return r
 }
 

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/net/idna"
 
 	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/sys/setting"
 )
 
 // An origin identifies a web page (RFC 6454), in the form that browsers send in the Origin header: lower case, without
@@ -200,7 +201,7 @@ func (g *Gateway) AllowsOrigin(r *http.Request) bool {
 	page, err := parseOrigin(text)
 	listed := err == nil && g.listsOrigin(page)
 	sameHost := page.sameHost(r.Host)
-	allowed, hint := listed || sameHost || g.anyOrigin, "add it to --origins if it is yours"
+	allowed, hint := listed || sameHost || g.anyOrigin, setting.Text("add it to {Origins} if it is yours")
 	if _, hasSession := auth.IdentityOf(r.Context()); hasSession {
 		// Any page can make a browser send its cookie, and anybody on the network can forge a page without TLS.
 		authentic := page.scheme == "https" || page.isLoopback()

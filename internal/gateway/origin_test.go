@@ -173,7 +173,7 @@ func TestRefusedOriginIsLogged(t *testing.T) {
 	})
 	lines := strings.Split(strings.TrimSpace(log.String()), "\n")
 	if len(lines) != 2 || !strings.Contains(lines[0], " origin=https://app.example.com host=ring.example.com ") ||
-		!strings.Contains(lines[0], "--origins") {
+		!strings.Contains(lines[0], "add it to Origins") {
 		t.Fatalf("the log is\n%s", log.String())
 	}
 	if line := lines[1]; strings.Contains(line, "\t") || !utf8.ValidString(line) ||

@@ -15,6 +15,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/api/apiserver"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
 	"github.com/ringfleet/ringfleet/internal/sys/files/tokenfile"
+	"github.com/ringfleet/ringfleet/internal/sys/setting"
 	"github.com/ringfleet/ringfleet/internal/sys/web/local"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
@@ -31,7 +32,7 @@ func (n *Node) openAPI() error {
 	if c.TokensFile != "" {
 		tokens, err = tokenfile.Open(tokenfile.Config{File: c.TokensFile, Scopes: apiserver.Scopes, Logger: n.config.Logger})
 		if err != nil {
-			return fmt.Errorf("ringfleet: API.TokensFile: %w", err)
+			return setting.Errorf("ringfleet", "{API.TokensFile}: %w", err)
 		}
 	}
 	n.api, err = apiserver.New(apiserver.Config{

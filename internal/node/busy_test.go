@@ -15,6 +15,7 @@ import (
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
+	"github.com/ringfleet/ringfleet/internal/wire/inspect"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
@@ -134,7 +135,7 @@ func TestBusy(t *testing.T) {
 // settle waits until the node has handled all earlier messages of a client.
 func settle(t *testing.T, c *client.Client) {
 	t.Helper()
-	if _, err := c.Query(t.Context(), invitation.NewID(c.User(), c.Device(), "none")); err == nil {
+	if _, err := inspect.Query(t.Context(), c, invitation.NewID(c.User(), c.Device(), "none")); err == nil {
 		t.Error("an invitation was found that does not exist")
 	}
 }

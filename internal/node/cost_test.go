@@ -13,6 +13,7 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/internal/verify/testmain"
+	"github.com/ringfleet/ringfleet/internal/wire/inspect"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
@@ -87,7 +88,7 @@ func requestCosts(t *testing.T, size int) (costs []cost) {
 			t.Errorf("an unknown invitation: %+v", fail)
 		}
 	})
-	count("a phone's Query of an unknown id", func() { _, _ = caller.Query(t.Context(), unknown) })
+	count("a phone's Query of an unknown id", func() { _, _ = inspect.Query(t.Context(), caller, unknown) })
 	count("SetUserBusy", func() {
 		must(t, asked, "BusyService/SetUserBusy", &apipb.SetUserBusyRequest{User: string(bob), RemainingMs: 60_000},
 			new(apipb.SetUserBusyResponse))

@@ -278,7 +278,7 @@ func TestEventsOutliveTheirNode(t *testing.T) {
 		time.Sleep(2 * time.Minute)
 		b.judge(t, c)
 		for _, n := range f.Nodes() {
-			if s := n.Sinks()[0]; s.Queued != 0 || s.Dropped["full"]+s.Dropped["age"]+s.Dropped["burst"] != 0 {
+			if s := n.Status().Sinks[0]; s.Queued != 0 || s.Dropped["full"]+s.Dropped["age"]+s.Dropped["burst"] != 0 {
 				t.Errorf("%s is left with %+v", n.Name(), s)
 			}
 		}

@@ -19,6 +19,7 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/sys/osproc"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
+	"github.com/ringfleet/ringfleet/internal/wire/inspect"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -172,7 +173,7 @@ func (m *million) probe(ctx context.Context) {
 	c := m.dial("probe", nil)
 	var took durations
 	every(ctx, 10*time.Millisecond, func(due time.Time) {
-		_, _ = c.Query(ctx, invitation.ID{1}) // NOT_FOUND
+		_, _ = inspect.Query(ctx, c, invitation.ID{1}) // NOT_FOUND
 		took.add(time.Since(due))
 	})
 	m.t.Logf("an answer to a probe every 10 ms: %s", &took)

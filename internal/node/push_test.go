@@ -219,7 +219,7 @@ func TestOperatorTestsAndRemovesRegistrations(t *testing.T) {
 func TestNodeWithoutAppsSaysSo(t *testing.T) {
 	node := testnode.Start(t, ringfleet.Config{API: &ringfleet.APIConfig{}})
 	f := call(t, node, "PushService/TestPush", &apipb.TestPushRequest{User: "bob"}, new(apipb.TestPushResponse))
-	if f.Code != "failed_precondition" || !strings.Contains(f.Message, "--push-apps-file") {
+	if f.Code != "failed_precondition" || !strings.Contains(f.Message, "Push.Apps") {
 		t.Errorf("TestPush: %+v", f)
 	}
 	list := new(apipb.ListPushesResponse)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/internal/wire/inspect"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -26,7 +27,7 @@ func TestNotFoundWhereItWasLost(t *testing.T) {
 		f.Kill("b")
 		time.Sleep(5 * time.Second)
 		bob := dial(t, a, client.Options{User: callee})
-		if _, err := bob.Query(t.Context(), l.ID()); errors.Is(err, invitation.NotFound) &&
+		if _, err := inspect.Query(t.Context(), bob, l.ID()); errors.Is(err, invitation.NotFound) &&
 			time.Since(lost) < invitation.DefaultTimers.Grace {
 			t.Errorf("NOT_FOUND %v after the loss", time.Since(lost))
 		}

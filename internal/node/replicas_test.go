@@ -224,11 +224,11 @@ func TestQueuedEventsMoveInTime(t *testing.T) {
 				}
 			})
 			time.Sleep(time.Minute)
-			queued := a.Sinks()[0].Queued - c.calls // each callee_offline has outlasted its call
+			queued := a.Status().Sinks[0].Queued - c.calls // each callee_offline has outlasted its call
 			f.Stop("a")
 			b.down.Store(false)
 			time.Sleep(5 * time.Minute)
-			if delivered := int(f.Nodes()[0].Sinks()[0].Delivered); delivered != queued || queued < 3*c.calls {
+			if delivered := int(f.Nodes()[0].Status().Sinks[0].Delivered); delivered != queued || queued < 3*c.calls {
 				t.Errorf("%d of %d events with %d bytes of content were delivered", delivered, queued, c.content)
 			}
 			f.StopAll()

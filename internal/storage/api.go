@@ -12,6 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
 	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
+	"github.com/ringfleet/ringfleet/internal/sys/setting"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
@@ -29,7 +30,8 @@ func (s *Storage) Register(nodes *rpc.Nodes, members func() []string) {
 
 func (s *Storage) listHistory(ctx context.Context, r *apipb.ListHistoryRequest) (*apipb.ListHistoryResponse, error) {
 	if !s.KeepsHistory() {
-		return nil, apierror.New(connect.CodeFailedPrecondition, "this node keeps no history: set --history-retention")
+		return nil, apierror.New(connect.CodeFailedPrecondition, "this node keeps no history: set %s",
+			setting.Name("HistoryRetention"))
 	}
 	id, _ := invitation.ParseID(r.GetInvitationId()) // it is valid or empty
 	records, next, err := s.page(ctx, sqlstore.Query{

@@ -12,6 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/outbound/delivery"
 	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/internal/sys/days"
+	"github.com/ringfleet/ringfleet/internal/sys/setting"
 )
 
 // This file compares the node's settings with the values that the store remembers, and warns if they differ.
@@ -26,7 +27,7 @@ func (s *Storage) warnWithoutOwner() {
 	c.Logger.Warn("store has no owner: another deployment could use it by mistake", "store", c.Store.Name(),
 		"hint", "a confirmation locks out all nodes without this node's deployment id, even if they are production; "+
 			"if the database is this deployment's own, start once with "+
-			saved.Argument(c.owner().TakeoverFrom(saved.Owner{})))
+			confirming(c.owner().TakeoverFrom(saved.Owner{})))
 }
 
 // confirmsDuration reports whether a confirmation consists of a prefix and a duration, in any unit.
@@ -50,20 +51,21 @@ func (s *Storage) settleBounds(ctx context.Context, now time.Time) (pending bool
 		return false, err
 	}
 	s.bounds.Store(&saved.Bounds{Events: stored.Events.Keep, Age: stored.Age.Keep})
-	warnIfLowered(c, "events-age", stored.Age, days.Format)
-	warnIfLowered(c, "events-backlog", stored.Events, strconv.Itoa)
+	warnIfLowered(c, "events-age", "Events.MaxAge", stored.Age, days.Format)
+	warnIfLowered(c, "events-backlog", "Events.Backlog", stored.Events, strconv.Itoa)
 	return stored.Age.Lower != 0 || stored.Events.Lower != 0, nil
 }
 
-func warnIfLowered[T int | time.Duration](c *Config, setting string, limit saved.Limit[T], format func(T) string) {
+// warnIfLowered warns of a lowered limit. name is its name in a confirmation, and field is its field of Config.
+func warnIfLowered[T int | time.Duration](c *Config, name, field string, limit saved.Limit[T], format func(T) string) {
 	if limit.Lower == 0 {
 		return
 	}
 	from, to := format(limit.Keep), format(limit.Lower)
 	c.Logger.Warn("limit of waiting events was lowered: events beyond it will be deleted",
-		"setting", setting, "from", from, "to", to, "deletion", limit.LowerAt.UTC().Format(time.RFC3339),
-		"hint", fmt.Sprintf("to keep them, set --%s %s; to delete them now, add %s",
-			setting, from, saved.Argument(c.Cluster+":"+setting+"="+to)))
+		"setting", name, "from", from, "to", to, "deletion", limit.LowerAt.UTC().Format(time.RFC3339),
+		"hint", fmt.Sprintf("to keep them, set %s %s; to delete them now, add %s",
+			setting.Name(field), from, confirming(c.Cluster+":"+name+"="+to)))
 }
 
 // warnOfStrandedEvents names the backlogs that this node does not deliver.
@@ -121,7 +123,7 @@ func (s *Storage) settleRetention(ctx context.Context) (now time.Time, keep time
 		s.visible.Store(int64(keep))
 		c.Logger.Warn("store belongs to another cluster: its history retention stays as it is",
 			"store", c.Store.Name(), "owner", stored.Cluster, "retention", days.Words(stored.Keep),
-			"hint", "correct --store, or take the database over with "+saved.Argument(confirmation))
+			"hint", setting.Text("correct {Store}, or take the database over with ")+confirming(confirmation))
 		return now, keep, nil
 	}
 	s.visible.Store(int64(c.Retention))
@@ -129,8 +131,8 @@ func (s *Storage) settleRetention(ctx context.Context) (now time.Time, keep time
 		c.Logger.Warn("history retention was shortened: older calls are hidden, and will be deleted",
 			"from", days.Words(stored.Keep), "to", days.Words(c.Retention),
 			"deletion", stored.ShorterAt.UTC().Format(time.RFC3339),
-			"hint", fmt.Sprintf("to keep them, set --history-retention %s; to delete them now, add %s",
-				days.Format(stored.Keep), saved.Argument(confirmation)))
+			"hint", setting.Text("to keep them, set {HistoryRetention} %s; to delete them now, add %s",
+				days.Format(stored.Keep), confirming(confirmation)))
 	}
 	return now, keep, nil
 }
@@ -140,7 +142,7 @@ func (s *Storage) settleRetention(ctx context.Context) (now time.Time, keep time
 func (s *Storage) keepAll(stored sqlstore.Retention) {
 	const forever = 100 * 365 * 24 * time.Hour
 	s.visible.Store(int64(cmp.Or(stored.Keep, forever)))
-	hint := "set --history-retention"
+	hint := setting.Text("set {HistoryRetention}")
 	if stored.Keep != 0 {
 		hint += "; the store was last used with " + days.Format(stored.Keep)
 	}

@@ -33,7 +33,7 @@ func TestWrongRetentionDeletesNothing(t *testing.T) {
 		{name: "first start", confirm: "ringfleet:1y", retention: 365 * day, listed: kept, stored: 1},
 		{
 			name: "typo", confirm: "ringfleet:1y", retention: 12 * time.Minute, stored: 1,
-			warning: `from="1 year" to="12 minutes".*--history-confirm ringfleet:12m`,
+			warning: `from="1 year" to="12 minutes".*HistoryConfirm ringfleet:12m`,
 		},
 		{name: "corrected", retention: 365 * day, listed: kept, stored: 1},
 		{name: "staging", cluster: "staging", retention: day, warning: "another cluster", listed: kept, stored: 1},
@@ -45,7 +45,7 @@ func TestWrongRetentionDeletesNothing(t *testing.T) {
 		{name: "another unit", confirm: "ringfleet:24h", retention: day},
 		{
 			name: "a space in the name", cluster: "Calls Prod", retention: 2 * day,
-			warning: "--history-confirm 'Calls Prod:2d'",
+			warning: "HistoryConfirm 'Calls Prod:2d'",
 		},
 		{name: "its confirmation", cluster: "Calls Prod", confirm: "old:1y, Calls Prod:2d", retention: 2 * day},
 	} {
@@ -107,7 +107,7 @@ func TestTheDefaultRetentionAppliesOnlyToANewHistory(t *testing.T) {
 			status := runForAMinute(t, s, 0)
 			records, err := testdb.SQL(s).History(t.Context(), sqlstore.Query{Limit: 10})
 			must(t, err)
-			warns := strings.Contains(fmt.Sprint(status.Warnings), "set --history-retention")
+			warns := strings.Contains(fmt.Sprint(status.Warnings), "set HistoryRetention")
 			if len(records) != c.kept || warns != (c.kept == 3) {
 				t.Errorf("%s: %d records are left, and the warnings are %q", name, len(records), status.Warnings)
 			}

@@ -91,7 +91,7 @@ func TestANodeWithoutAHistorySaysWhatItDrops(t *testing.T) {
 		if text := log.String(); !strings.Contains(text, "events=40 final=20") || strings.Contains(text, "other node") {
 			t.Errorf("the log is\n%s", text)
 		}
-		if dropped, rows := n.Sinks()[0].Dropped["shutdown"], writes(); dropped != 40 || rows != 0 {
+		if dropped, rows := n.Status().Sinks[0].Dropped["shutdown"], writes(); dropped != 40 || rows != 0 {
 			t.Errorf("%d events count as dropped, and %d rows were written", dropped, rows)
 		}
 	})

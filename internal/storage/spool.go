@@ -10,6 +10,8 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/saved"
 	"github.com/ringfleet/ringfleet/internal/outbound/delivery"
 	"github.com/ringfleet/ringfleet/internal/storage/spool"
+	"github.com/ringfleet/ringfleet/internal/sys/setting"
+	"github.com/ringfleet/ringfleet/internal/sys/sleep"
 )
 
 // This file diverts the changes to the backlogs into the spool while the store fails, and replays them afterwards.
@@ -142,7 +144,7 @@ func divert[T any](
 // keepReplaying moves the spool's changes to the store until ctx is done.
 func (s *Storage) keepReplaying(ctx context.Context) {
 	failing := false
-	for sleep(ctx, replayInterval) {
+	for sleep.For(ctx, replayInterval) {
 		err := s.replay(ctx)
 		if err != nil && !failing && ctx.Err() == nil {
 			s.config.Logger.Warn("failed to move events from the spool to the store, retrying", "error", err)
@@ -213,6 +215,6 @@ func (s *Storage) closeSpool() {
 	if events := s.spool.Status().Waiting; events > 0 {
 		s.config.Logger.Warn("events wait in the spool at shutdown", "events", events,
 			"directory", s.config.SpoolDir,
-			"hint", "start this node again with the same --name, --client-address and directory")
+			"hint", setting.Text("start this node again with the same {Name}, {ClientAddress} and directory"))
 	}
 }

@@ -98,16 +98,16 @@ func withoutID(c *ringfleet.Config) { c.DeploymentID = "" }
 
 func TestASlipInASettingLosesNoRecord(t *testing.T) {
 	for named, slip := range map[string]func(*ringfleet.Config){
-		"but this node has --deployment-id":    withoutID,
-		"has --deployment-id prod.":            func(c *ringfleet.Config) { c.DeploymentID = "prod" },
-		"has the cluster ring (--cluster-name": func(c *ringfleet.Config) { c.HistoryOwner = "ring" },
+		"but this node has DeploymentID":     withoutID,
+		"has DeploymentID prod.":             func(c *ringfleet.Config) { c.DeploymentID = "prod" },
+		"has the cluster ring (Cluster.Name": func(c *ringfleet.Config) { c.HistoryOwner = "ring" },
 	} {
 		onServer(t, func(s *server) {
 			status := s.run(5, slip)
 			where := "wait in the spool in " + filepath.Dir(s.path)
 			wantTexts(t, status.Warnings, named, where)
 			wantTexts(t, s.log, named, where, "events wait in the spool at shutdown")
-			wantTexts(t, s.readyz, "200 ready\nwarning: the store rejects this node: check --deployment-id")
+			wantTexts(t, s.readyz, "200 ready\nwarning: the store rejects this node: check DeploymentID")
 			if status = s.run(0, nil); len(status.Warnings)+len(s.spoolFiles()) > 0 || s.readyz != "200 ready\n" {
 				t.Errorf("got the warnings %q, the files %q, and %q", status.Warnings, s.spoolFiles(), s.readyz)
 			}
@@ -121,7 +121,7 @@ func TestRecordsOutlastSeveralSlipsAndTheAgeOfEvents(t *testing.T) {
 		s.run(2, withoutID)
 		s.run(3, withoutID)
 		status := s.run(0, func(c *ringfleet.Config) { c.HistoryRetention = ringfleet.Off })
-		wantTexts(t, status.Warnings, "To save them, set --store")
+		wantTexts(t, status.Warnings, "To save them, set Store")
 		pass(5 * 24 * time.Hour)
 		s.run(0, nil)
 		s.wantCalls(7)
@@ -136,13 +136,13 @@ func TestProductionLeavesTheRecordsOfStaging(t *testing.T) {
 	onServer(t, func(s *server) {
 		staging := func(c *ringfleet.Config) { c.Name, c.DeploymentID = "staging", "staging" }
 		s.run(3, staging)
-		wantTexts(t, s.run(0, nil).Warnings, "does not take the records in "+s.spoolFiles()[0], `--name "staging"`)
+		wantTexts(t, s.run(0, nil).Warnings, "does not take the records in "+s.spoolFiles()[0], `Name "staging"`)
 		wantTexts(t, s.log, "spool file not taken")
 		s.wantCalls(2)
 		s.path = filepath.Join(filepath.Dir(s.path), "staging.db")
 		// The node cannot tell which of the two files is the mistyped one, so it asks.
 		confirmation := "spool=" + filepath.Base(s.spoolFiles()[0])
-		wantTexts(t, s.run(0, staging).Warnings, "it was written for the store", "--history-confirm "+confirmation)
+		wantTexts(t, s.run(0, staging).Warnings, "it was written for the store", "HistoryConfirm "+confirmation)
 		wantTexts(t, s.log, "store has no history yet")
 		s.wantCalls(0)
 		s.run(0, func(c *ringfleet.Config) { staging(c); c.HistoryConfirm = confirmation })
@@ -171,7 +171,7 @@ func withUnusableSpool(t *testing.T) func(*ringfleet.Config) {
 
 func TestAnUnusableSpoolIsReported(t *testing.T) {
 	onServer(t, func(s *server) {
-		wantTexts(t, s.run(1, withUnusableSpool(t)).Warnings, "The spool (--spool-dir) takes no records")
+		wantTexts(t, s.run(1, withUnusableSpool(t)).Warnings, "The spool (SpoolDir) takes no records")
 		s.wantCalls(3)
 		status := s.run(1, func(c *ringfleet.Config) { withUnusableSpool(t)(c); withoutID(c) })
 		wantTexts(t, status.Warnings, "wait only in memory")
@@ -223,8 +223,8 @@ func TestASlipInTheURLOfPostgreSQLLosesNoRecord(t *testing.T) {
 		return config
 	}
 	for named, slip := range map[string]func(*url.URL){
-		"the user and the password in --store": func(u *url.URL) { u.User = url.User("mistyped") },
-		"the name of the database in --store":  func(u *url.URL) { u.Path = "/mistyped" },
+		"the user and the password in Store": func(u *url.URL) { u.User = url.User("mistyped") },
+		"the name of the database in Store":  func(u *url.URL) { u.Path = "/mistyped" },
 	} {
 		wrong, err := url.Parse(right)
 		must(t, err)

@@ -19,6 +19,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/storage/spool"
 	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/internal/sys/days"
+	"github.com/ringfleet/ringfleet/internal/sys/sleep"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/push"
 )
@@ -169,19 +170,9 @@ func (s *Storage) watch(ctx context.Context) {
 			log.Warn("store unavailable: calls go on without it, retrying", "error", s.Status().Error)
 			logged = time.Now()
 		}
-		if !sleep(ctx, checkInterval) {
+		if !sleep.For(ctx, checkInterval) {
 			return
 		}
-	}
-}
-
-// sleep waits for d, and reports whether ctx is still active.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }
 

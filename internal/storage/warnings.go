@@ -8,6 +8,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/saved"
 	"github.com/ringfleet/ringfleet/internal/storage/spool"
 	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
+	"github.com/ringfleet/ringfleet/internal/sys/setting"
 )
 
 // This file tells an operator which setting keeps records out of the history, and where the records are meanwhile.
@@ -15,7 +16,7 @@ import (
 // suspectSettings returns the settings that can cause an error of the store, or "" if the error looks like an outage.
 func suspectSettings(err error) string {
 	if errors.Is(err, sqlstore.ErrForeign) {
-		return "--deployment-id, --cluster-name and --store"
+		return setting.Text("{DeploymentID}, {Cluster.Name} and {Store}")
 	}
 	var stated interface{ SQLState() string }
 	if !errors.As(err, &stated) {
@@ -23,9 +24,9 @@ func suspectSettings(err error) string {
 	}
 	switch stated.SQLState() {
 	case "28000", "28P01":
-		return "the user and the password in --store, PGPASSWORD or PGPASSFILE"
+		return setting.Text("the user and the password in {Store}, PGPASSWORD or PGPASSFILE")
 	case "3D000":
-		return "the name of the database in --store"
+		return setting.Text("the name of the database in {Store}")
 	}
 	return ""
 }
@@ -47,7 +48,7 @@ func (s *Storage) whereRecordsWait() string {
 	case !s.KeepsHistory():
 		return ""
 	case s.spool == nil:
-		return inMemory + "--spool-dir is not set"
+		return inMemory + setting.Text("{SpoolDir} is not set")
 	case s.spool.Status().Failure != nil:
 		return inMemory + "the spool fails"
 	}
@@ -58,7 +59,7 @@ func (s *Storage) whereRecordsWait() string {
 func (s *Storage) Warnings() (warnings []string) {
 	if s.keepsAll.Load() {
 		warnings = append(warnings, "This node deletes no records, because the default retention applies only to a new "+
-			"history: set --history-retention.")
+			setting.Text("history: set {HistoryRetention}."))
 	}
 	if s.spool == nil {
 		return warnings
@@ -70,10 +71,10 @@ func (s *Storage) Warnings() (warnings []string) {
 		warnings = append(warnings, fmt.Sprintf("Events wait in the spool in %s: %d.", directory, status.Waiting))
 	default:
 		warnings = append(warnings, fmt.Sprintf("Events wait in the spool in %s: %d. %s", directory, status.Waiting,
-			"To save them, set --store, and do not set --history-retention to 0."))
+			setting.Text("To save them, set {Store}, and do not set {HistoryRetention} to {Off}.")))
 	}
 	if status.Failure != nil && s.KeepsHistory() {
-		warnings = append(warnings, fmt.Sprintf("The spool (--spool-dir) takes no records: %v.", status.Failure))
+		warnings = append(warnings, setting.Text("The spool ({SpoolDir}) takes no records: %v.", status.Failure))
 	}
 	for _, file := range status.Stranded {
 		warnings = append(warnings, fmt.Sprintf("This node does not take the records in %s, because %v: %s.",
@@ -90,7 +91,7 @@ func strandedHint(file spool.Stranded) string {
 		return "upgrade this node"
 	}
 	return "leave the file to its node, or delete it; if its records belong in this node's store, add " +
-		saved.Argument(file.Confirmation)
+		confirming(file.Confirmation)
 }
 
 // logSpool logs what the node has found in the spool at its start.
@@ -105,11 +106,11 @@ func (s *Storage) logSpool() {
 		log.Info("events of an earlier start wait in the spool", "events", status.Waiting)
 	default:
 		log.Warn("events wait in the spool, but this node keeps no history", "events", status.Waiting,
-			"hint", "set --store, and do not set --history-retention to 0")
+			"hint", setting.Text("set {Store}, and do not set {HistoryRetention} to {Off}"))
 	}
 	if status.Failure != nil && s.KeepsHistory() {
 		log.Warn("spool unavailable: records wait only in memory while the store fails", "error", status.Failure,
-			"hint", "set --spool-dir to a directory that the node may write to")
+			"hint", setting.Text("set {SpoolDir} to a directory that the node may write to"))
 	}
 	for _, file := range status.Stranded {
 		log.Warn("spool file not taken: its records stay in it", "file", file.Path, "reason", file.Reason,
@@ -126,6 +127,11 @@ func (s *Storage) noteNewHistory(ctx context.Context) {
 	}
 	if cluster, err := c.Store.HistoryCluster(ctx); err == nil && cluster == "" {
 		c.Logger.Info("store has no history yet: starting a new one", "store", c.Store.Name(),
-			"hint", "if this deployment has recorded calls before, correct --store")
+			"hint", setting.Text("if this deployment has recorded calls before, correct {Store}"))
 	}
+}
+
+// confirming returns the setting that confirms a change, with its value.
+func confirming(change string) string {
+	return setting.Text("{HistoryConfirm} %s", saved.Quote(change))
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
+	"github.com/ringfleet/ringfleet/internal/wire/inspect"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
@@ -101,7 +102,7 @@ type guest struct {
 
 // startGuest returns nil if an invitation is not an add.
 func startGuest(c *call) *guest {
-	adds := c.local.Save().Addition
+	adds := inspect.Addition(c.local.Save())
 	if adds == nil {
 		return nil
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
+	"github.com/ringfleet/ringfleet/internal/wire/inspect"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
@@ -69,7 +70,7 @@ func (r *Record) Caller() invitation.User { return r.key.caller }
 func (r *Record) size() int {
 	n := 64 + len(r.key.caller) + len(r.key.key) + len(r.call.Content) + len(r.call.ChannelID)
 	n += len(r.call.Profile.Name) + len(r.call.Profile.Picture)
-	if a := r.call.Addition; a != nil {
+	if a := inspect.Addition(r.call); a != nil {
 		n += len(a.Seats)
 	}
 	for i := range r.call.Invitations {
@@ -121,9 +122,10 @@ func EncodeRecord(r *Record) ([]byte, error) {
 		NoResponseUs: t.NoResponse.Microseconds(), ExpireUs: t.Expire.Microseconds(),
 		AcceptWindowUs: t.AcceptWindow.Microseconds(), GraceUs: t.Grace.Microseconds(), LingerUs: t.Linger.Microseconds(),
 	}
-	if call.Addition != nil { // the peer protocol marks such a call as ended; DecodeRecord undoes that
-		m.CallGroup, m.Ended, m.Admitted = []byte(call.Addition.Seats), true, true
-		m.Adder = peerwire.AdderMessage(call.Addition.For)
+	if adds := inspect.Addition(*call); adds != nil {
+		// The peer protocol marks such a call as ended; DecodeRecord undoes that.
+		m.CallGroup, m.Ended, m.Admitted = []byte(adds.Seats), true, true
+		m.Adder = peerwire.AdderMessage(adds.For)
 	}
 	for _, i := range call.Invitations {
 		m.Invitations = append(m.Invitations, &peerpb.AgentInvitation{
@@ -186,8 +188,9 @@ func DecodeRecord(data []byte) (*Record, error) {
 		if g == nil || r.key.group {
 			return nil, errMalformedRecord
 		}
-		r.call.Addition, r.admitted = g.Addition(r.call.Invitations[0].Callee), false
-		r.call.Addition.For = adder
+		adds := g.Addition(r.call.Invitations[0].Callee)
+		adds.For = adder
+		r.call, r.admitted = inspect.WithAddition(adds, r.call), false
 	}
 	return r, nil
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/wire/inspect"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
@@ -31,10 +32,10 @@ func sampleRecords() []*Record {
 				},
 			},
 		}},
-		{key: callKey{"alice", "", "k", false}, claim: held, unusedEpochs: 1, call: client.Saved{
-			Key: "k", Invitations: []client.SavedInvitation{{Callee: "carol"}},
-			Addition: (&ticket.Group{Members: []ticket.Member{{User: "alice", Status: ticket.Seated}}}).Addition("carol"),
-		}},
+		{key: callKey{"alice", "", "k", false}, claim: held, unusedEpochs: 1, call: inspect.WithAddition(
+			(&ticket.Group{Members: []ticket.Member{{User: "alice", Status: ticket.Seated}}}).Addition("carol"),
+			client.Saved{Key: "k", Invitations: []client.SavedInvitation{{Callee: "carol"}}},
+		)},
 	}
 }
 

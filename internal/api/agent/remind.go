@@ -10,6 +10,7 @@ import (
 	homecall "github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
+	"github.com/ringfleet/ringfleet/internal/wire/inspect"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
@@ -41,7 +42,7 @@ func (g *guest) ring() homecall.Ring {
 
 // overtime returns how long the members hold a ring past its deadline.
 func (r *Record) overtime() time.Duration {
-	if adds := r.call.Addition; adds != nil && concernsReturn(adds.For) {
+	if adds := inspect.Addition(r.call); adds != nil && concernsReturn(adds.For) {
 		return returnOvertime
 	}
 	return 0
@@ -54,7 +55,7 @@ func concernsReturn(how protocol.Adder) bool { return how.Returns || isReturn(ho
 
 func (r *Record) ringTerms() *protocol.Terms {
 	callee := r.call.Invitations[0].Callee
-	return &protocol.Terms{ID: r.key.id(), Caller: r.key.caller, Callee: callee, Adds: r.call.Addition}
+	return &protocol.Terms{ID: r.key.id(), Caller: r.key.caller, Callee: callee, Adds: inspect.Addition(r.call)}
 }
 
 // outlastsNodes reports whether a reminder can resume or return the call after all nodes have stopped.
@@ -69,7 +70,7 @@ func (c *call) outlastsNodes() bool {
 // remindOfRing handles [rpc.RemindOfRing].
 func (h *Handlers) remindOfRing(ctx context.Context, m *peerpb.RingReminder) (*emptypb.Empty, error) {
 	r, err := DecodeRecord(m.GetRing())
-	if err != nil || r.call.Addition == nil || len(m.GetMembers()) == 0 {
+	if err != nil || inspect.Addition(r.call) == nil || len(m.GetMembers()) == 0 {
 		return nil, apierror.Call(invitation.InvalidArgument, "the reminder of a ring is malformed")
 	}
 	switch c := h.agents.agentOf(r.key.caller).find(r.key); {

@@ -11,6 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
+	"github.com/ringfleet/ringfleet/internal/wire/inspect"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
@@ -91,7 +92,7 @@ func (h *Handlers) sendAdding(
 			_ = l.SetVideo()
 		}
 		_ = l.SetProfile(invitation.Profile{Name: r.GetCallerName(), Picture: r.GetCallerPicture()})
-		_ = l.SetAddition(adds)
+		_ = inspect.SetAddition(l, adds)
 		c.local = l
 	})
 	if err != nil {

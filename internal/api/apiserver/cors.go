@@ -1,6 +1,10 @@
 package apiserver
 
-import "net/http"
+import (
+	"net/http"
+
+	"github.com/ringfleet/ringfleet/internal/sys/setting"
+)
 
 // withCORS lets pages of the allowed origins use a signed link. It answers preflight requests by itself, before the
 // signature is checked, so that a page can read why its link is invalid.
@@ -21,7 +25,8 @@ func (l *Links) withCORS(method string, next http.HandlerFunc) http.HandlerFunc 
 		case r.Method != http.MethodOptions:
 			next(w, r)
 		case !allowed:
-			http.Error(w, "pages of this origin may not use this link: add the origin to --origins", http.StatusForbidden)
+			text := setting.Text("pages of this origin may not use this link: add the origin to {Origins}")
+			http.Error(w, text, http.StatusForbidden)
 		default:
 			h.Set("Allow", method)
 			h.Set("Access-Control-Allow-Methods", method)

@@ -10,6 +10,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/api/apiserver"
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
 	"github.com/ringfleet/ringfleet/internal/sys/files/tokenfile"
+	"github.com/ringfleet/ringfleet/internal/sys/ipaddr"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -117,7 +118,7 @@ func (a *apiSettings) startLine(node *ringfleet.Node, config *ringfleet.APIConfi
 
 // isUnencrypted reports whether tokens would cross a network without TLS.
 func (a *apiSettings) isUnencrypted(config *ringfleet.APIConfig) bool {
-	return config != nil && config.ClientTLS == nil && !isLoopback(config.Address)
+	return config != nil && config.ClientTLS == nil && !ipaddr.IsLoopback(config.Address)
 }
 
 // nodeAddress returns the API address of node i of --nodes. config is the configuration that all nodes share.

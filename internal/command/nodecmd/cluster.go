@@ -173,16 +173,6 @@ func (c *clusterSettings) addresses() error {
 	return errors.Join(errs...)
 }
 
-// isLoopback reports whether a host:port can be reached from this machine only. It resolves no names but localhost.
-func isLoopback(address string) bool {
-	host, _, err := net.SplitHostPort(address)
-	if err != nil {
-		return false
-	}
-	ip, err := netip.ParseAddr(host)
-	return host == "localhost" || err == nil && ip.Unmap().IsLoopback()
-}
-
 // tls returns the certificates for the connections to peers, nil for none.
 func (c *clusterSettings) tls() (*ringfleet.TLS, error) {
 	if c.cert == "" && c.key == "" && c.ca == "" {

@@ -2,119 +2,110 @@ package nodecmd
 
 import (
 	"errors"
-	"regexp"
 	"strings"
+
+	"github.com/ringfleet/ringfleet/internal/sys/setting"
 )
 
-// fieldSettings maps the fields in errors about a configuration to their settings.
+// fieldSettings has the flag for each field that an error or a warning names. Most are fields of ringfleet.Config; the
+// others belong to the configurations of the relay, of tokens and of webhooks.
 var fieldSettings = map[string]string{
-	"AdminAddress":                      "admin-address",
-	"AdminTokenFile":                    "admin-tokens-file",
-	"ClientAddress":                     "client-address",
-	"Cluster.GossipAddress":             "gossip-address",
-	"Cluster.GossipKeys":                "gossip-keys-file",
-	"Cluster.Insecure":                  "insecure-cluster",
-	"Cluster.JoinTimeout":               "join-timeout",
-	"Cluster.PeerAddress":               "peer-address",
-	"Cluster.TLS":                       "peer-tls-cert-file, peer-tls-key-file and peer-tls-ca-file",
-	"InsecureAdmin":                     "insecure-admin",
-	"LoginRatePerUser":                  "login-rate-per-user",
-	"NoStore":                           "store to off",
-	"SpoolDir":                          "spool-dir",
-	"TicketKeys":                        "ticket-keys-file",
-	"TrustedProxies":                    "trusted-proxies",
-	"auth.Issuer":                       "token-issuer",
-	"auth.JWKS":                         "token-jwks-url",
-	"ringfleet.Off":                     "0",
-	"CallGrace":                         "call-grace",
-	"NoMediaTimeout":                    "no-media-timeout",
-	"DeploymentID":                      "deployment-id",
-	"HistoryRetention":                  "history-retention",
-	"LiveKit.APIURL":                    "livekit-api-url",
-	"LiveKit.Key":                       "livekit-key",
-	"LiveKit.Secret":                    "livekit-secret-file",
-	"LiveKit.URL":                       "livekit-url",
-	"MaxOutcomes":                       "max-outcomes",
-	"Name":                              "name",
-	"Push.Apps":                         "push-apps-file",
-	"API.CallerLimits.MaxOutgoing":      "api-max-outgoing",
-	"API.CallerLimits.SendBurst":        "api-send-burst",
-	"API.CallerLimits.SendRate":         "api-send-rate",
-	"MaxDevices":                        "max-devices",
-	"UserLimits.MaxIncoming":            "max-incoming",
-	"UserLimits.MaxOutgoing":            "max-outgoing",
-	"MaxIncomingPerCaller":              "max-incoming-per-caller",
-	"UserLimits.PairRate":               "pair-rate",
-	"UserLimits.SendBurst":              "send-burst",
-	"UserLimits.SendRate":               "send-rate",
-	"Timers.AcceptWindow":               "accept-window",
-	"Timers.Expire":                     "expire",
-	"Timers.Grace":                      "grace",
-	"Timers.Linger":                     "linger",
-	"Timers.NoResponse":                 "no-response",
-	"Store":                             "store",
-	"events.Batch":                      "batch",
-	"events.Links.Base":                 "links-url",
-	"events.Links.Key":                  "links-key-file",
-	"gateway.IdleTimeout":               "idle-timeout",
-	"gateway.LoginRate":                 "login-rate",
-	"gateway.LoginRatePerAddress":       "login-rate-per-address",
-	"gateway.LoginTimeout":              "login-timeout",
-	"gateway.MaxConnections":            "max-connections",
-	"gateway.MaxPerAddress":             "max-connections-per-address",
-	"gateway.PingInterval":              "ping-interval",
-	"relay.Address":                     "relay-address",
-	"relay.AllowedPeers":                "relay-allowed-peers",
-	"relay.PublicIPs":                   "relay-public-ip",
-	"relay.SecretOverlap":               "turn-credential-ttl",
-	"relay.TLSAddress":                  "relay-tls-address",
-	"relay.UserAllocations":             "relay-user-allocations",
-	"relay.UserMbps":                    "relay-user-mbps",
-	"ringfleet.API.Address":             "api-address",
-	"ringfleet.API.TokensFile":          "api-tokens-file",
-	"membership.the cluster":            "cluster-name",
-	"membership.the advertised address": "gossip-advertise",
-	"membership.the name":               "name",
-	"membership.the namespace":          "cluster-namespace",
-	"membership.the zone":               "zone",
-	"membership.the peer address":       "peer-advertise",
-	"membership.the gateway address":    "client-advertise",
+	"API.Address":                  "--api-address",
+	"API.CallerLimits.MaxOutgoing": "--api-max-outgoing",
+	"API.CallerLimits.SendBurst":   "--api-send-burst",
+	"API.CallerLimits.SendRate":    "--api-send-rate",
+	"API.ClientTLS":                "--api-tls-cert-file and --api-tls-key-file",
+	"API.TokensFile":               "--api-tokens-file",
+	"Address":                      "--relay-address",
+	"AdminAddress":                 "--admin-address",
+	"AdminTokenFile":               "--admin-tokens-file",
+	"AllowedPeers":                 "--relay-allowed-peers",
+	"Authenticator":                "--auth jwt",
+	"CallGrace":                    "--call-grace",
+	"ClientAddress":                "--client-address",
+	"Cluster.ClientAdvertise":      "--client-advertise",
+	"Cluster.GossipAddress":        "--gossip-address",
+	"Cluster.GossipAdvertise":      "--gossip-advertise",
+	"Cluster.GossipKeys":           "--gossip-keys-file",
+	"Cluster.Insecure":             "--insecure-cluster",
+	"Cluster.JoinTimeout":          "--join-timeout",
+	"Cluster.Name":                 "--cluster-name",
+	"Cluster.Namespace":            "--cluster-namespace",
+	"Cluster.PeerAddress":          "--peer-address",
+	"Cluster.PeerAdvertise":        "--peer-advertise",
+	"Cluster.TLS":                  "--peer-tls-cert-file, --peer-tls-key-file and --peer-tls-ca-file",
+	"Cluster.Zone":                 "--zone",
+	"ContentType":                  "--webhook-content-type",
+	"DeploymentID":                 "--deployment-id",
+	"Events.Backlog":               "--events-backlog",
+	"Events.Links.Base":            "--links-url",
+	"Events.Links.Key":             "--links-key-file",
+	"Events.MaxAge":                "--events-age",
+	"HistoryConfirm":               "--history-confirm",
+	"HistoryRetention":             "--history-retention",
+	"IdleTimeout":                  "--idle-timeout",
+	"InsecureAdmin":                "--insecure-admin",
+	"Issuer":                       "--token-issuer",
+	"JWKS":                         "--token-jwks-url",
+	"LiveKit.APIURL":               "--livekit-api-url",
+	"LiveKit.Key":                  "--livekit-key",
+	"LiveKit.Secret":               "--livekit-secret-file",
+	"LiveKit.URL":                  "--livekit-url",
+	"LoginRate":                    "--login-rate",
+	"LoginRatePerAddress":          "--login-rate-per-address",
+	"LoginRatePerUser":             "--login-rate-per-user",
+	"LoginTimeout":                 "--login-timeout",
+	"MaxConnections":               "--max-connections",
+	"MaxConnectionsPerAddress":     "--max-connections-per-address",
+	"MaxDevices":                   "--max-devices",
+	"MaxIncomingPerCaller":         "--max-incoming-per-caller",
+	"MaxOutcomes":                  "--max-outcomes",
+	"Name":                         "--name",
+	"NoMediaTimeout":               "--no-media-timeout",
+	"NoStore":                      "--store to off",
+	"Off":                          "0",
+	"Origins":                      "--origins",
+	"PingInterval":                 "--ping-interval",
+	"PresenceQuestions":            "--presence-questions",
+	"PublicIPs":                    "--relay-public-ip",
+	"Push.Apps":                    "--push-apps-file",
+	"SecretOverlap":                "--turn-credential-ttl",
+	"SpoolDir":                     "--spool-dir",
+	"Store":                        "--store",
+	"TLSAddress":                   "--relay-tls-address",
+	"TicketKeys":                   "--ticket-keys-file",
+	"Timers.AcceptWindow":          "--accept-window",
+	"Timers.Expire":                "--expire",
+	"Timers.Grace":                 "--grace",
+	"Timers.Linger":                "--linger",
+	"Timers.NoResponse":            "--no-response",
+	"TrustedProxies":               "--trusted-proxies",
+	"UserAllocations":              "--relay-user-allocations",
+	"UserLimits.MaxIncoming":       "--max-incoming",
+	"UserLimits.MaxOutgoing":       "--max-outgoing",
+	"UserLimits.PairRate":          "--pair-rate",
+	"UserLimits.SendBurst":         "--send-burst",
+	"UserLimits.SendRate":          "--send-rate",
+	"UserMbps":                     "--relay-user-mbps",
 }
 
-var (
-	packagePattern = regexp.MustCompile(`^[a-z]+$`)
-	// fieldPattern also matches a whole path, so that a directory with the name of a field stays as it is.
-	fieldPattern = regexp.MustCompile(`^the [a-z]+( address)?|\S*[/\\]\S*|\b[A-Z][A-Za-z]+(\.[A-Z][A-Za-z]+)*`)
-)
+// A program that links this package is the command, whose users know flags and not fields.
+func init() { setting.UseFlags(fieldSettings) }
 
-// withSettingNames returns the errors about a configuration with settings' names in place of fields.
+// withSettingNames returns the errors about a configuration with the names of settings. These names have no dashes,
+// because a setting may also come from a file or from the environment.
 func withSettingNames(err error) error {
-	if joined, ok := err.(interface{ Unwrap() []error }); ok {
+	switch e := err.(type) { //nolint:errorlint // an error that wraps one of these has its own text
+	case *setting.Error:
+		if fieldSettings[e.Field()] != "" {
+			return e.Named(func(field string) string { return strings.ReplaceAll(setting.Name(field), "--", "") })
+		}
+	case interface{ Unwrap() []error }:
 		var errs []error
-		for _, one := range joined.Unwrap() {
+		for _, one := range e.Unwrap() {
 			errs = append(errs, withSettingNames(one))
 		}
 		return errors.Join(errs...)
 	}
-	if err == nil {
-		return nil
-	}
-	pkg, text, _ := strings.Cut(err.Error(), ": ")
-	if !packagePattern.MatchString(pkg) {
-		pkg, text = "", err.Error()
-	}
-	found := false
-	text = fieldPattern.ReplaceAllStringFunc(text, func(field string) string {
-		for _, key := range []string{field, pkg + "." + field} {
-			if name, ok := fieldSettings[key]; ok {
-				found = true
-				return name
-			}
-		}
-		return field
-	})
-	if !found {
-		return err
-	}
-	return errors.New(text)
+	return err
 }

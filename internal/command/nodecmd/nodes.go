@@ -16,6 +16,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/sys/ipaddr"
 	"github.com/ringfleet/ringfleet/internal/sys/osproc"
 )
 
@@ -48,13 +49,14 @@ func (s *settings) checkNodes() error {
 		{"gossip-address", c.gossip},
 		{"peer-address", c.peer},
 	} {
-		want(isLoopback(a.address) || a.address == off,
+		want(ipaddr.IsLoopback(a.address) || a.address == off,
 			"%s is %q: want an address on loopback, because --nodes is for development",
 			a.name, a.address)
 	}
 	want(c.gossipAdvertise+c.peerAdvertise+c.clientAdvertise == "", "all nodes would advertise the same address")
 	if s.node.API != nil && s.api.address != auto {
-		want(isLoopback(s.api.address), "api-address is %q: want an address on loopback, because --nodes is for development",
+		want(ipaddr.IsLoopback(s.api.address),
+			"api-address is %q: want an address on loopback, because --nodes is for development",
 			s.api.address)
 	}
 	return errors.Join(errs...)

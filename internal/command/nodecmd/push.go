@@ -12,6 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/outbound/push/apps"
+	"github.com/ringfleet/ringfleet/internal/sys/ipaddr"
 )
 
 // pushSettings are the settings for push notifications (docs/operators/push.md).
@@ -56,7 +57,7 @@ func (s *settings) resolvePushLinks() error {
 	// The links are set even with an error, so that Config.Check does not report the same mistake again.
 	n.Events.Links = &events.Links{Base: scheme + n.ClientAddress, Key: []byte(developmentLinksKey)}
 	_, port, _ := net.SplitHostPort(n.ClientAddress)
-	local := s.tokens.mode == "development" && isLoopback(n.ClientAddress) && port != "0"
+	local := s.tokens.mode == "development" && ipaddr.IsLoopback(n.ClientAddress) && port != "0"
 	if local || s.events.linksURL != "" || s.events.linksFile != "" { // resolveLinks has reported any mistake
 		return nil
 	}
@@ -80,7 +81,7 @@ func (s *settings) logPush(log *slog.Logger) {
 	u, err := url.Parse(base)
 	switch {
 	case err != nil || s.tokens.mode == "development":
-	case isLoopback(net.JoinHostPort(u.Hostname(), "1")):
+	case ipaddr.IsLoopback(u.Hostname()):
 		log.Warn("links-url is on loopback: woken phones cannot report that they ring, or decline",
 			"hint", "set --links-url to the URL at which phones reach this service")
 	case u.Scheme == "http":

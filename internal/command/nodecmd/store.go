@@ -17,6 +17,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/sys/days"
 	"github.com/ringfleet/ringfleet/internal/sys/files/redact"
 	"github.com/ringfleet/ringfleet/internal/sys/files/textfile"
+	"github.com/ringfleet/ringfleet/internal/sys/ipaddr"
 	"github.com/ringfleet/ringfleet/store/postgres"
 	"github.com/ringfleet/ringfleet/store/sqlite"
 )
@@ -104,7 +105,7 @@ func (s *storeSettings) resolveSpool(node *ringfleet.Config, isLoneServer bool) 
 		if !keepsHistory(node) && !isLoneServer {
 			s.warnings = append(s.warnings, "spool-dir has no effect: records wait there only with a history")
 		}
-	case node.Cluster != nil && !isLoopback(node.Cluster.GossipAddress):
+	case node.Cluster != nil && !ipaddr.IsLoopback(node.Cluster.GossipAddress):
 		// Other machines have replicas, and this disk may vanish with the node.
 	case s.stateDirectory != "":
 		node.SpoolDir = s.stateDirectory

@@ -48,7 +48,7 @@ type GuardedBounds struct {
 // that it does not cover a different mistake if it stays in the settings.
 type Confirmations string
 
-// delimiters separate the confirmations. The quotes are those of [Argument], which a file of settings may keep.
+// delimiters separate the confirmations. The quotes are those of [Quote], which a file of settings may keep.
 const delimiters = ", \t\r\n'\""
 
 // endsConfirmation matches the text before a confirmation. A space follows only a whole confirmation, which has a colon
@@ -77,12 +77,12 @@ func (c Confirmations) Has(change string) bool { return slices.Contains(c.After(
 
 var plainArgument = regexp.MustCompile(`^[\w@%+=:./-]*$`)
 
-// Argument returns the flag that confirms a change, in a form that can be pasted into a shell.
-func Argument(change string) string {
+// Quote returns the confirmation of a change in a form that can be pasted into a shell.
+func Quote(change string) string {
 	if !plainArgument.MatchString(change) {
-		change = "'" + strings.ReplaceAll(change, "'", `'\''`) + "'"
+		return "'" + strings.ReplaceAll(change, "'", `'\''`) + "'"
 	}
-	return "--history-confirm " + change
+	return change
 }
 
 // Owner identifies a deployment. The cluster is part of it, because staging often has a copy of production's settings.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/load/faultproxy"
 	"github.com/ringfleet/ringfleet/internal/load/fleet"
+	"github.com/ringfleet/ringfleet/internal/sys/sleep"
 )
 
 // Injector applies faults to a fleet. Its fields must not be changed once it is used.
@@ -59,7 +60,7 @@ func (i *Injector) heal() {
 // exited by itself, or if the nodes did not form one cluster again.
 func (i *Injector) Run(ctx context.Context, s *Schedule, more func(Fault) bool) error {
 	for fault := s.Next(); more(fault); fault = s.Next() {
-		if !wait(ctx, fault.Wait) {
+		if !sleep.For(ctx, fault.Wait) {
 			return nil
 		}
 		if err := i.Inject(ctx, fault); err != nil {
@@ -87,7 +88,7 @@ func (i *Injector) Inject(ctx context.Context, fault Fault) error {
 	if err := i.begin(ctx, fault, node); err != nil {
 		return err
 	}
-	wait(ctx, fault.Lasts)
+	sleep.For(ctx, fault.Lasts)
 	// Start the node again even if ctx is done.
 	if err := i.end(context.WithoutCancel(ctx), fault, node); err != nil {
 		return err
@@ -109,7 +110,7 @@ func (i *Injector) settle(ctx context.Context) error {
 	if err := i.Fleet.Settled(ctx); err != nil {
 		return err
 	}
-	wait(ctx, settleRecheck)
+	sleep.For(ctx, settleRecheck)
 	return i.Fleet.Settled(ctx)
 }
 
@@ -181,16 +182,4 @@ func each(nodes []*fleet.Node, do func(*fleet.Node) error) error {
 	}
 	group.Wait()
 	return errors.Join(errs...)
-}
-
-// wait waits for d. It returns false if ctx is done before.
-func wait(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

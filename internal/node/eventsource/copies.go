@@ -8,7 +8,6 @@ import (
 	"github.com/ringfleet/ringfleet/internal/node/replication"
 	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
 	"github.com/ringfleet/ringfleet/internal/peer/replica"
-	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // ackDelay is how long acknowledgements of copies are collected, because each copy comes in a message of its own.
@@ -70,9 +69,3 @@ func (c *copies) choose(e *protocol.Event, suits func(name string) bool) string 
 	}
 	return ""
 }
-
-// The stream does not call the other methods of delivery.Peers, because it sends its entries through Replicate.
-
-func (*copies) Copy(string, *protocol.Undelivered) {}
-func (*copies) Held(string, []invitation.ID)       {}
-func (*copies) Delivered(string, []invitation.ID)  {}

@@ -1,11 +1,12 @@
 package observe
 
 import (
-	"fmt"
 	"net"
 	"net/http"
 
 	"github.com/ringfleet/ringfleet/internal/sys/files/tokenfile"
+	"github.com/ringfleet/ringfleet/internal/sys/ipaddr"
+	"github.com/ringfleet/ringfleet/internal/sys/setting"
 	"github.com/ringfleet/ringfleet/internal/sys/web/local"
 )
 
@@ -14,22 +15,23 @@ import (
 func CheckAccess(address, tokensFile string, insecure bool) error {
 	if tokensFile != "" {
 		if _, err := tokenfile.Open(tokenfile.Config{File: tokensFile, Scopes: Scopes}); err != nil {
-			return fmt.Errorf("AdminTokenFile: %w", err)
+			return setting.Errorf("ringfleet", "{AdminTokenFile}: %w", err)
 		}
 		return nil
 	}
 	_, _, malformed := net.SplitHostPort(address) // the node cannot listen there
-	if malformed != nil || insecure || local.IsHost(address) {
+	if malformed != nil || insecure || ipaddr.IsLoopback(address) {
 		return nil
 	}
-	return fmt.Errorf("AdminAddress %q is not on loopback, and without tokens anyone who reaches it can see the cluster "+
-		"and change its members: set AdminTokenFile (a line: oncall * TOKEN; a token: openssl rand -hex 32), "+
-		"or, on a network of its own, set InsecureAdmin", address)
+	return setting.Errorf("ringfleet", "{AdminAddress} %q is not on loopback, and without tokens anyone who reaches it "+
+		"can see the cluster and change its members: "+
+		"set {AdminTokenFile} (a line: oncall * TOKEN; a token: openssl rand -hex 32), "+
+		"or, on a network of its own, set {InsecureAdmin}", address)
 }
 
 // require lets only the requests with a scope through.
 func (a Admin) require(scope string, next http.HandlerFunc) http.Handler {
-	const setting = "--admin-tokens-file (Config.AdminTokenFile)"
+	tokens := setting.Name("AdminTokenFile")
 	namesNoUser := scope != ScopeUsers
 	onlyReads := scope == ScopeMetrics || scope == ScopeStatus
 	switch {
@@ -38,10 +40,10 @@ func (a Admin) require(scope string, next http.HandlerFunc) http.Handler {
 	case a.Insecure && namesNoUser:
 		return next
 	case a.Development || onlyReads:
-		return local.Only(next, "without tokens the node serves only this machine: use 127.0.0.1, or set "+setting)
+		return local.Only(next, "without tokens the node serves only this machine: use 127.0.0.1, or set "+tokens)
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		http.Error(w, "this request needs a token with the scope "+scope+", but the node has no tokens: set "+setting,
+		http.Error(w, "this request needs a token with the scope "+scope+", but the node has no tokens: set "+tokens,
 			http.StatusForbidden)
 	})
 }

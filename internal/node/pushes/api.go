@@ -14,6 +14,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/outbound/push/provider"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
+	"github.com/ringfleet/ringfleet/internal/sys/setting"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/push"
@@ -50,7 +51,8 @@ func withApps[In, Out any](
 		return do
 	}
 	return func(context.Context, In) (none Out, err error) {
-		return none, apierror.New(connect.CodeFailedPrecondition, "the node sends no pushes: set --push-apps-file")
+		return none, apierror.New(connect.CodeFailedPrecondition, "the node sends no pushes: set %s",
+			setting.Name("Push.Apps"))
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/saved"
+	"github.com/ringfleet/ringfleet/internal/sys/sleep"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -193,11 +194,11 @@ func (n *sender) keepSaving(ctx context.Context) {
 // awaitSave waits until the next write is due, and reports whether ctx is still active.
 func (n *sender) awaitSave(ctx context.Context, storeFails bool) bool {
 	if storeFails {
-		return sleep(ctx, saveInterval)
+		return sleep.For(ctx, saveInterval)
 	}
 	select {
 	case <-n.overdue:
-		return sleep(ctx, saveGap)
+		return sleep.For(ctx, saveGap)
 	case <-time.After(saveInterval):
 	case <-ctx.Done():
 	}
@@ -329,14 +330,4 @@ func withoutTexts(e *protocol.Event) *protocol.Event {
 		bare.CallEnd.Text = ""
 	}
 	return &bare
-}
-
-// sleep waits for d, and reports whether ctx is still active.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return ctx.Err() == nil
-	case <-ctx.Done():
-		return false
-	}
 }

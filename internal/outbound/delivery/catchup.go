@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/saved"
+	"github.com/ringfleet/ringfleet/internal/sys/sleep"
 )
 
 // The node that has the turn reads a sink's backlog page by page, and its sender delivers each page beside the queue.
@@ -32,7 +33,7 @@ func (n *sender) catchUp(ctx context.Context) {
 	c.turns, _ = n.backlog.(saved.Turns)
 	c.attempts, _ = n.backlog.(saved.Attempts)
 	failing := false
-	for wait := saveInterval; sleep(ctx, wait); {
+	for wait := saveInterval; sleep.For(ctx, wait); {
 		var err error
 		if wait, err = c.step(ctx); err != nil && !failing && ctx.Err() == nil {
 			n.log.Warn("failed to use the backlog of events, retrying", "error", err)

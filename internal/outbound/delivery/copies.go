@@ -26,10 +26,14 @@ const (
 // copyBatch is the form in which entries travel between nodes.
 type copyBatch = []replica.Entry[*protocol.Undelivered]
 
-// replicator is implemented by the [Peers] of package ringfleet, which send versioned batches.
-// The stream then calls only the method Backup of Peers.
-type replicator interface {
-	Replicate(table replica.Endpoint[*protocol.Undelivered]) (send func(string, copyBatch))
+// Peers are the other nodes of a cluster. For each outcome, one of these nodes keeps a copy until the outcome is
+// delivered. The methods must not block.
+type Peers interface {
+	// Backup returns the node that should keep the copy of an invitation's outcome, "" if there is no other node.
+	Backup(e *protocol.Event) string
+	// Replicate connects the stream's table to the tables of the other nodes. It returns the function that sends a batch
+	// to a node. Losing a batch does no harm, because the stream retries.
+	Replicate(table replica.Endpoint[*protocol.Undelivered]) (send func(node string, batch copyBatch))
 }
 
 // copies are the copies of this node's undelivered outcomes on other nodes, and the copies that it keeps for other
@@ -44,10 +48,6 @@ type copies struct {
 	kept    *replica.Table[*keptCopy]
 	locks   [64]sync.Mutex // each guards the read-and-update of some invitations' entries in own
 	dropped atomic.Uint64
-	closed  atomic.Bool
-
-	mu   sync.Mutex
-	held map[string][]invitation.ID // copies to acknowledge by Peers.Held, by node
 }
 
 // ownCopy is an outcome of this node.
@@ -99,9 +99,9 @@ func newCopies(config *Settings) *copies {
 	if slices.ContainsFunc(config.Sinks, isHistory) { // a copy must last until the store is back
 		c.maxAge = max(c.maxAge, saved.DefaultAge)
 	}
-	send := c.sendToPeers
-	if r, ok := config.Peers.(replicator); ok {
-		send = r.Replicate(c)
+	var send func(string, copyBatch) // without peers the table has no entries to send
+	if config.Peers != nil {
+		send = config.Peers.Replicate(c)
 	}
 	c.own = replica.New(replica.Config[*ownCopy]{
 		Max:      2 * config.Queue, // the queued outcomes, and as many early outcomes and tombstones
@@ -345,7 +345,6 @@ func (c *copies) Flush(ctx context.Context, awaited func(node string) bool) int 
 
 // Close implements replica.Endpoint.
 func (c *copies) Close() {
-	c.closed.Store(true)
 	c.own.Close()
 	c.kept.Close()
 }

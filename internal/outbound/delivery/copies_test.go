@@ -11,13 +11,17 @@ import (
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/outbound/delivery"
+	"github.com/ringfleet/ringfleet/internal/peer/replica"
 	"github.com/ringfleet/ringfleet/invitation"
 )
+
+type table = replica.Endpoint[*protocol.Undelivered]
 
 // cluster has the streams of some nodes, which keep copies for each other.
 type cluster struct {
 	mu      sync.Mutex
 	streams map[string]*delivery.Stream
+	tables  map[string]table
 	lost    func() bool // if set: whether the next message is lost
 	copied  int
 }
@@ -40,38 +44,37 @@ func (f peersOf) Backup(*protocol.Event) string {
 	return ""
 }
 
-func (f peersOf) send(to string, say func(*delivery.Stream)) {
+// Replicate implements delivery.Peers.
+func (f peersOf) Replicate(own table) func(string, []replica.Entry[*protocol.Undelivered]) {
 	f.fleet.mu.Lock()
-	s := f.fleet.streams[to]
-	if f.fleet.lost != nil && f.fleet.lost() {
-		s = nil
-	}
-	f.fleet.mu.Unlock()
-	if s != nil {
-		say(s)
-	}
+	defer f.fleet.mu.Unlock()
+	f.fleet.tables[f.name] = own
+	return func(to string, batch []replica.Entry[*protocol.Undelivered]) { go f.send(own, to, batch) }
 }
 
-// Copy implements delivery.Peers.
-func (f peersOf) Copy(node string, e *protocol.Undelivered) {
-	f.send(node, func(s *delivery.Stream) { s.Keep(f.name, e) })
+// send carries a batch to a node, and its acknowledgements back.
+func (f peersOf) send(own table, to string, batch []replica.Entry[*protocol.Undelivered]) {
+	var acks []replica.Ack
 	f.fleet.mu.Lock()
-	f.fleet.copied++
+	for i := range batch {
+		acks = append(acks, batch[i].Ack())
+		if !batch[i].Deleted {
+			f.fleet.copied++
+		}
+	}
+	arrives := func() bool { return f.fleet.streams[to] != nil && (f.fleet.lost == nil || !f.fleet.lost()) }
+	theirs, batchArrives, acksArrive := f.fleet.tables[to], arrives(), arrives()
 	f.fleet.mu.Unlock()
-}
-
-// Held implements delivery.Peers.
-func (f peersOf) Held(node string, ids []invitation.ID) {
-	f.send(node, func(s *delivery.Stream) { s.Held(f.name, ids) })
-}
-
-// Delivered implements delivery.Peers.
-func (f peersOf) Delivered(node string, ids []invitation.ID) {
-	f.send(node, func(s *delivery.Stream) { s.Delivered(f.name, ids) })
+	if batchArrives {
+		theirs.Receive(f.name, batch)
+	}
+	if batchArrives && acksArrive {
+		own.Acknowledge(to, acks)
+	}
 }
 
 func newFleet(t *testing.T, r *receiver, names ...string) *cluster {
-	f := &cluster{streams: map[string]*delivery.Stream{}}
+	f := &cluster{streams: map[string]*delivery.Stream{}, tables: map[string]table{}}
 	for _, name := range names {
 		s := streamWith(t, delivery.Settings{Peers: peersOf{f, name}, Config: events.Config{Sinks: []events.SinkConfig{r.sink("crm")}}})
 		f.mu.Lock()

@@ -3,11 +3,13 @@ package delivery
 import (
 	"context"
 	"fmt"
-	"github.com/ringfleet/ringfleet/events"
-	"github.com/ringfleet/ringfleet/internal/core/protocol"
-	"github.com/ringfleet/ringfleet/invitation"
 	"strings"
 	"time"
+
+	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/setting"
+	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // minKey is the size of the smallest key of [events.Links], in bytes.
@@ -18,9 +20,10 @@ func checkLinks(l *events.Links) error {
 	case l == nil:
 		return nil
 	case len(l.Key) < minKey:
-		return fmt.Errorf("events: Links.Key has %d bytes: want %d or more", len(l.Key), minKey)
+		return setting.Errorf("events", "{Events.Links.Key} has %d bytes: want %d or more", len(l.Key), minKey)
 	case !strings.HasPrefix(l.Base, "http://") && !strings.HasPrefix(l.Base, "https://") || strings.HasSuffix(l.Base, "/"):
-		return fmt.Errorf("events: Links.Base %q: want http:// or https:// and a host, such as https://ring.example", l.Base)
+		return setting.Errorf("events", "{Events.Links.Base} %q: want http:// or https:// and a host, "+
+			"such as https://ring.example", l.Base)
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -15,6 +16,7 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/ringfleet/ringfleet/internal/sys/setting"
 	"github.com/ringfleet/ringfleet/internal/sys/web/hook"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -160,7 +162,7 @@ func (s *server) post(ctx context.Context, method string, g grant, request, resp
 	case answer.StatusCode == http.StatusOK:
 		return json.Unmarshal(body, response)
 	case answer.StatusCode == http.StatusUnauthorized:
-		return fmt.Errorf("status %d: check livekit-key, livekit-secret-file and the clocks", answer.StatusCode)
+		return errors.New(setting.Text("status %d: check {LiveKit.Key}, {LiveKit.Secret} and the clocks", answer.StatusCode))
 	case json.Unmarshal(body, &failure) == nil && failure.Code == "not_found" && method != createRoom:
 		return nil
 	}

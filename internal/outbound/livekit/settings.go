@@ -3,12 +3,14 @@ package livekit
 import (
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/ringfleet/ringfleet/internal/sys/ipaddr"
+	"github.com/ringfleet/ringfleet/internal/sys/setting"
 )
 
 // minSecret is a number of bytes. Every user gets a signature, and could guess a short secret from it.
@@ -29,7 +31,7 @@ func (s *Settings) Check() error {
 	var errs []error
 	want := func(ok bool, field, what string) {
 		if !ok {
-			errs = append(errs, fmt.Errorf("ringfleet: LiveKit.%s: want %s", field, what))
+			errs = append(errs, setting.Errorf("ringfleet", "{LiveKit."+field+"}: want %s", what))
 		}
 	}
 	const address = "ws://, wss://, http:// or https:// and a valid host, without a password, a query or a fragment"
@@ -39,7 +41,7 @@ func (s *Settings) Check() error {
 	want(s.Key != "", "Key", "the name of one of the server's keys")
 	want(len(s.Secret) < minSecret || !strings.Contains(s.Key, s.Secret), "Key",
 		"only the key's name, without its secret, because every user can read the name")
-	local := host == "localhost" || net.ParseIP(host).IsLoopback() // livekit-server --dev has a short secret
+	local := ipaddr.IsLoopback(host) // livekit-server --dev has a short secret
 	want(len(s.Secret) >= minSecret || local && s.Secret != "", "Secret",
 		fmt.Sprintf("the secret of that key, with at least %d bytes", minSecret))
 	return errors.Join(errs...)

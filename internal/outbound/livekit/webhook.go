@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/golang-jwt/jwt/v5"
+
+	"github.com/ringfleet/ringfleet/internal/sys/setting"
 )
 
 // WebhookPath is the path for LiveKit's webhooks, at the address for devices.
@@ -30,7 +32,8 @@ func (r *Rooms) ServeWebhook(w http.ResponseWriter, request *http.Request) {
 	e, err := r.server.readWebhook(request)
 	if err != nil {
 		r.webhooks.WithLabelValues("rejected").Inc()
-		r.config.Logger.Warn("LiveKit webhook rejected: its api_key must be livekit-key", "error", err)
+		r.config.Logger.Warn("LiveKit webhook rejected", "error", err,
+			"hint", setting.Text("its api_key must be {LiveKit.Key}"))
 		http.Error(w, "want a webhook that LiveKit has signed with this node's key", http.StatusUnauthorized)
 		return
 	}

@@ -2,7 +2,6 @@ package replica
 
 import (
 	"cmp"
-	"math"
 	"time"
 )
 
@@ -21,9 +20,6 @@ type Entry[V any] struct {
 	// the table has a [Config.ShortMemory] or a [Config.Order].
 	Keep time.Time
 }
-
-// AnyVersion acknowledges an entry whatever its version is. It is for nodes that do not know versions.
-const AnyVersion = math.MaxUint64
 
 // Ack acknowledges one version of an entry.
 type Ack struct {

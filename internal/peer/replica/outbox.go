@@ -146,7 +146,7 @@ func (t *Table[V]) Acknowledge(node string, acks []Ack) {
 	box.measureRoundTrip(now)
 	for _, ack := range acks {
 		r := t.byKey[ack.Key]
-		if r == nil || ack.Version != r.Version && ack.Version != AnyVersion {
+		if r == nil || ack.Version != r.Version {
 			continue
 		}
 		if t.cancelIf(r, func(p *transfer[V]) bool { return p.box == box }) {

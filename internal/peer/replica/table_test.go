@@ -250,10 +250,11 @@ func TestAwaitNeedsAnAcknowledgementThatSuffices(t *testing.T) {
 	})
 	defer table.Close()
 	table.PutNow(entry{Key: "k", Expires: time.Now().Add(time.Hour)})
+	stored, _ := table.Get("k")
 	noTime, cancel := context.WithCancel(t.Context())
 	cancel()
 	for _, node := range []string{"near", "far"} {
-		table.Acknowledge(node, []replica.Ack{{Key: "k", Version: replica.AnyVersion}})
+		table.Acknowledge(node, []replica.Ack{stored.Ack()})
 		if err := table.Await(noTime, "k"); (err == nil) != (node == "far") {
 			t.Errorf("after %s: %v", node, err)
 		}

@@ -1,8 +1,11 @@
 package spool
 
 import (
+	"errors"
 	"fmt"
 	"os"
+
+	"github.com/ringfleet/ringfleet/internal/sys/setting"
 )
 
 // Origin has the settings of the process that writes a file. They decide which later process takes the file.
@@ -25,17 +28,17 @@ func (o Origin) whyNot(writer Origin) error {
 	sameStore := o.Store == writer.Store
 	switch {
 	case o.Node != writer.Node:
-		return fmt.Errorf("a node with --name %q has written it", writer.Node)
+		return errors.New(setting.Text("a node with {Name} %q has written it", writer.Node))
 	case sameOwner && sameStore:
 		return nil
 	case o.Address != writer.Address:
-		return fmt.Errorf("a node with --client-address %q, --deployment-id %q and the store %s has written it",
-			writer.Address, writer.Deployment, writer.Store)
+		return errors.New(setting.Text("a node with {ClientAddress} %q, {DeploymentID} %q and the store %s has written it",
+			writer.Address, writer.Deployment, writer.Store))
 	case !sameStore && exists(writer.Store):
 		return fmt.Errorf("it was written for the store %s", writer.Store)
 	case !sameOwner && !sameStore:
-		return fmt.Errorf("a node with --deployment-id %q, the cluster %q and the store %s has written it",
-			writer.Deployment, writer.Cluster, writer.Store)
+		return errors.New(setting.Text("a node with {DeploymentID} %q, the cluster %q and the store %s has written it",
+			writer.Deployment, writer.Cluster, writer.Store))
 	}
 	return nil
 }

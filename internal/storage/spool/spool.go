@@ -13,10 +13,11 @@ import (
 	"sync"
 
 	"github.com/ringfleet/ringfleet/internal/core/saved"
+	"github.com/ringfleet/ringfleet/internal/sys/setting"
 )
 
 // ErrFull means that a sink has as many events in the spool as it may.
-var ErrFull = errors.New("the spool is full: raise --events-backlog")
+var ErrFull = setting.Errorf("spool", "the spool is full: raise {Events.Backlog}")
 
 // maxDead bounds, for each sink, the events in the files that no longer wait, and the changes to rows of the store.
 const maxDead = 1_000_000
@@ -146,7 +147,7 @@ func (s *Spool) Add(sink string, events []saved.Event) error {
 	}
 	if rejected != nil && !l.full {
 		s.config.Logger.Error("spool is full: further events wait in memory, and may be dropped", "sink", sink,
-			"events", l.waiting, "hint", "repair the store, or raise --events-backlog")
+			"events", l.waiting, "hint", setting.Text("repair the store, or raise {Events.Backlog}"))
 	}
 	l.written, l.full = l.written+added, rejected != nil
 	return rejected

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/ringfleet/ringfleet/internal/core/saved"
+	"github.com/ringfleet/ringfleet/internal/sys/setting"
 )
 
 // ErrForeign means that the database belongs to another deployment. The store neither reads nor writes its data, and
@@ -49,10 +50,15 @@ func (s *Store) checkOwner(ctx context.Context, q querier) (take bool, err error
 	case owner.ID == "":
 		return s.checkWithoutOwner(ctx, q, claim.Owner)
 	}
-	return false, fmt.Errorf("%w: its owner has --deployment-id %s and the cluster %s, but this node has %s. "+
-		"Correct --store, or use the owner's values if this node is part of that deployment. "+
-		"To lock the owner out, add %s",
-		ErrForeign, owner.ID, owner.Cluster, difference(claim.Owner, owner), saved.Argument(confirmation))
+	return false, foreign("its owner has {DeploymentID} %s and the cluster %s, but this node has %s. "+
+		"Correct {Store}, or use the owner's values if this node is part of that deployment. "+
+		"To lock the owner out, add {HistoryConfirm} %s",
+		owner.ID, owner.Cluster, difference(claim.Owner, owner), saved.Quote(confirmation))
+}
+
+// foreign returns [ErrForeign] with an explanation. The format is as for setting.Text.
+func foreign(format string, args ...any) error {
+	return fmt.Errorf("%w: %s", ErrForeign, setting.Text(format, args...))
 }
 
 // checkWithoutOwner is checkOwner for a database without an owner. A node takes it only if it is unused. Otherwise a
@@ -67,24 +73,23 @@ func (s *Store) checkWithoutOwner(ctx context.Context, q querier, node saved.Own
 	}
 	switch {
 	case cluster != "" && cluster != node.Cluster:
-		return false, fmt.Errorf("%w: its history belongs to the cluster %s. Correct --store or --cluster-name",
-			ErrForeign, cluster)
+		return false, foreign("its history belongs to the cluster %s. Correct {Store} or {Cluster.Name}", cluster)
 	case s.config.Dialect == SQLite:
 		return false, nil // the file is on the node's own machine, so the operator has put it there
 	}
-	return false, fmt.Errorf("%w: it is in use, but has no owner. Correct --store. "+
-		"If it is this deployment's own database, give all nodes the same --deployment-id, and add %s",
-		ErrForeign, saved.Argument(node.TakeoverFrom(saved.Owner{})))
+	return false, foreign("it is in use, but has no owner. Correct {Store}. "+
+		"If it is this deployment's own database, give all nodes the same {DeploymentID}, and add {HistoryConfirm} %s",
+		saved.Quote(node.TakeoverFrom(saved.Owner{})))
 }
 
 // difference names the settings in which a node differs from the owner.
 func difference(node, owner saved.Owner) string {
 	var settings []string
 	if node.ID != owner.ID {
-		settings = append(settings, "--deployment-id "+node.ID)
+		settings = append(settings, setting.Text("{DeploymentID} %s", node.ID))
 	}
 	if node.Cluster != owner.Cluster {
-		settings = append(settings, "the cluster "+node.Cluster+" (--cluster-name and --cluster-namespace)")
+		settings = append(settings, setting.Text("the cluster %s ({Cluster.Name} and {Cluster.Namespace})", node.Cluster))
 	}
 	return strings.Join(settings, " and ")
 }

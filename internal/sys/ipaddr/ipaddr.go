@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"strings"
 )
 
 // globalIPv6 is the only IPv6 block with public hosts. Outside of it are the unique local, link-local, site-local,
@@ -34,6 +35,16 @@ var special = []netip.Prefix{
 func IsPublic(ip netip.Addr) bool {
 	ip = ip.Unmap()
 	return (ip.Is4() || globalIPv6.Contains(ip)) && !InAny(special, ip)
+}
+
+// IsLoopback reports whether a host, with or without a port, is localhost or a loopback address. It resolves no names.
+func IsLoopback(address string) bool {
+	host, _, err := net.SplitHostPort(address)
+	if err != nil {
+		host = strings.Trim(address, "[]")
+	}
+	ip, err := netip.ParseAddr(host)
+	return host == "localhost" || err == nil && ip.Unmap().IsLoopback()
 }
 
 // InAny reports whether one of the networks contains ip.

@@ -12,6 +12,8 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
+	"github.com/ringfleet/ringfleet/internal/wire/clienthook"
+	"github.com/ringfleet/ringfleet/internal/wire/inspect"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -72,11 +74,11 @@ type cutter struct {
 
 	mu   sync.Mutex
 	seen int
-	step client.Step // the step after which it cut
+	step clienthook.Step // the step after which it cut
 }
 
 // observe counts the steps of a call, and ignores the steps of the session.
-func (c *cutter) observe(o client.Observation) {
+func (c *cutter) observe(o inspect.Observation) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if o.Side == 0 {
@@ -93,7 +95,7 @@ func (w *world) observed(user invitation.User, c *cutter, watched bool) *phone {
 	w.t.Helper()
 	options := client.Options{User: user, Device: "phone"}
 	if watched {
-		options.Observer = c.observe
+		options = inspect.Observed(c.observe, options)
 	}
 	p := w.newPhone(options)
 	if watched {
@@ -210,10 +212,11 @@ func TestQueryFromAnotherDevice(t *testing.T) {
 	bubble(t, multi, func(w *world) {
 		desk, cell, eve := w.phone("alice", "desk"), w.phone("alice", "cell"), w.phone("eve", "phone")
 		l, _ := w.call(desk, w.phone("bob", "tablet"))
-		if n, err := cell.Query(w.t.Context(), l.ID()); err != nil || n.Local != invitation.LocalReceivedByRemote {
+		if n, err := inspect.Query(w.t.Context(), cell.Client, l.ID()); err != nil ||
+			n.Local != invitation.LocalReceivedByRemote {
 			t.Errorf("the other device gets %+v, %v", n, err)
 		}
-		if n, err := eve.Query(w.t.Context(), l.ID()); !errors.Is(err, invitation.NotFound) {
+		if n, err := inspect.Query(w.t.Context(), eve.Client, l.ID()); !errors.Is(err, invitation.NotFound) {
 			t.Errorf("a stranger gets %+v, %v", n, err)
 		}
 	})

@@ -15,6 +15,8 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/internal/verify/testmain"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
+	"github.com/ringfleet/ringfleet/internal/wire/clienthook"
+	"github.com/ringfleet/ringfleet/internal/wire/inspect"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -97,7 +99,7 @@ func (b *eventBook) event(who string, ev client.Event) {
 }
 
 // observe records a step of the protocol for the history of an invitation.
-func (b *eventBook) observe(who string, o client.Observation) {
+func (b *eventBook) observe(who string, o inspect.Observation) {
 	if !*chaosTrace {
 		return
 	}
@@ -105,14 +107,14 @@ func (b *eventBook) observe(who string, o client.Observation) {
 	defer b.mu.Unlock()
 	s := fmt.Sprintf("\n    %v %s %v", o.At.Format("04:05.000"), who, o.Step)
 	switch o.Step {
-	case client.StepEvent:
+	case clienthook.StepEvent:
 		s += fmt.Sprintf(" %v %v", o.Event, o.Err)
-	case client.StepWord:
+	case clienthook.StepWord:
 		s += fmt.Sprintf(" %v named %s local %v remote %v", o.Word.Kind, o.Word.Named, o.Word.Local, o.Word.Remote)
-	case client.StepNoticed:
+	case clienthook.StepNoticed:
 		s += fmt.Sprintf(" local %v remote %v confirm %v verdict %v settled %v %v", o.Notice.Local, o.Notice.Remote,
 			o.Notice.Confirm, o.Notice.Verdict, o.Notice.Settled, o.Notice.Reason)
-	case client.StepAnswered:
+	case clienthook.StepAnswered:
 		s += fmt.Sprintf(" %v %v", o.Request, o.Err)
 		if o.Notice != nil {
 			s += fmt.Sprintf(" local %v remote %v %v", o.Notice.Local, o.Notice.Remote, o.Notice.Reason)
@@ -120,7 +122,7 @@ func (b *eventBook) observe(who string, o client.Observation) {
 	default:
 		s += fmt.Sprintf(" %v %v", o.Request, o.Err)
 	}
-	if o.Step == client.StepEvent && o.Event >= client.SessionConnected {
+	if o.Step == clienthook.StepEvent && o.Event >= client.SessionConnected {
 		b.sessions[who] = append(b.sessions[who], s)
 		return
 	}
@@ -354,7 +356,7 @@ func (p *randomPhone) restart(ctx context.Context, b *eventBook, rng *rand.Rand)
 	p.locals = nil
 	var mu sync.Mutex
 	rng = rand.New(rand.NewPCG(rng.Uint64(), rng.Uint64())) // a separate source, because callbacks run concurrently
-	p.c = client.New(p.net, client.Options{
+	p.c = client.New(p.net, inspect.Observed(func(o inspect.Observation) { b.observe(who, o) }, client.Options{
 		User: p.user, Device: p.device,
 		OnRemoteInvitation: func(r *client.RemoteInvitation) {
 			mu.Lock()
@@ -370,9 +372,8 @@ func (p *randomPhone) restart(ctx context.Context, b *eventBook, rng *rand.Rand)
 				}
 			}()
 		},
-		OnEvent:  func(ev client.Event) { b.event(who, ev) },
-		Observer: func(o client.Observation) { b.observe(who, o) },
-	})
+		OnEvent: func(ev client.Event) { b.event(who, ev) },
+	}))
 	c := p.c
 	p.mu.Unlock()
 	go func() { _ = c.Login(ctx) }()

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/load/faults"
+	"github.com/ringfleet/ringfleet/internal/sys/sleep"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/loadtest/internal/generator"
 )
@@ -63,7 +64,7 @@ func (c *chaosRun) audit(ctx context.Context, r *generator.Run) *auditResult {
 			}
 		}
 		res = c.judgeCalls(r)
-		if len(res.Failed) == 0 || time.Now().After(deadline) || !pause(ctx, deliveryTime) {
+		if len(res.Failed) == 0 || time.Now().After(deadline) || !sleep.For(ctx, deliveryTime) {
 			break
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/load/faultproxy"
 	"github.com/ringfleet/ringfleet/internal/load/faults"
 	"github.com/ringfleet/ringfleet/internal/load/fleet"
+	"github.com/ringfleet/ringfleet/internal/sys/sleep"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/loadtest/internal/generator"
 )
@@ -166,7 +167,7 @@ func (c *chaosRun) injectFaults(ctx context.Context, r *generator.Run, end time.
 	injector := c.injector(r)
 	injector.Begin()
 	r.Enter("calm")
-	if !pause(ctx, warmUp) {
+	if !sleep.For(ctx, warmUp) {
 		return true
 	}
 	more := func(f faults.Fault) bool {
@@ -177,7 +178,7 @@ func (c *chaosRun) injectFaults(ctx context.Context, r *generator.Run, end time.
 		r.Fail(fmt.Errorf("chaos: %w", err))
 		return true
 	}
-	pause(ctx, endCalm)
+	sleep.For(ctx, endCalm)
 	return over
 }
 
@@ -326,7 +327,7 @@ func (c *chaosRun) play(ctx context.Context, r *generator.Run) {
 	})
 	if c.options.mustBreak {
 		hurting.Go(func() {
-			for pause(ctx, watchInterval) {
+			for sleep.For(ctx, watchInterval) {
 				if r.Broken() {
 					c.reportFound(r)
 					close(c.broken)
@@ -373,16 +374,4 @@ func (c *chaosRun) finish(ctx context.Context, r *generator.Run) any {
 	res.Audit = c.audit(ctx, r)
 	c.capExcuses(r)
 	return res
-}
-
-// pause waits for d. It returns false if ctx is done before.
-func pause(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

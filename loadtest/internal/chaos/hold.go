@@ -15,6 +15,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/load/faults"
 	"github.com/ringfleet/ringfleet/internal/load/judge"
 	"github.com/ringfleet/ringfleet/internal/load/stats"
+	"github.com/ringfleet/ringfleet/internal/sys/sleep"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/loadtest/internal/generator"
 )
@@ -107,7 +108,7 @@ func (h *holding) pace(ctx context.Context, n int, do func(int)) {
 	interval := time.Duration(float64(time.Second) / rate)
 	begin := time.Now()
 	for i := range n {
-		if wait := time.Until(begin.Add(time.Duration(i) * interval)); wait > 0 && !pause(ctx, wait) {
+		if wait := time.Until(begin.Add(time.Duration(i) * interval)); wait > 0 && !sleep.For(ctx, wait) {
 			return
 		}
 		do(i)
@@ -147,7 +148,7 @@ func (h *holding) awaitRinging(ctx context.Context) {
 		if len(h.calls) > 0 && silent < 0 {
 			return
 		}
-		if !pause(ctx, 100*time.Millisecond) {
+		if !sleep.For(ctx, 100*time.Millisecond) {
 			h.run.Fail(errors.New("hold: not all invitations ring"))
 			return
 		}
@@ -197,7 +198,7 @@ func (h *holding) queryAll(ask func(context.Context, generator.Held)) {
 
 // queryUntilKnown queries an invitation until its node knows it.
 func (h *holding) queryUntilKnown(ctx context.Context, c generator.Held) {
-	for !h.query(ctx, c, false) && pause(ctx, queryInterval) {
+	for !h.query(ctx, c, false) && sleep.For(ctx, queryInterval) {
 	}
 	h.mu.Lock()
 	h.answeredAfter = append(h.answeredAfter, time.Since(h.faultBegan))

@@ -17,6 +17,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/load/backend"
 	"github.com/ringfleet/ringfleet/internal/load/pushmock"
+	"github.com/ringfleet/ringfleet/internal/sys/sleep"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/loadtest/internal/generator"
 )
@@ -119,7 +120,7 @@ func (s *services) register(ctx context.Context) {
 		r.User, r.Device, r.Registered = invitation.User(fmt.Sprint("sleeper-", n)), "pocket", time.Now()
 		s.mock.Script(r.Token, scripts[n%len(scripts)]...)
 		if s.backend.Store.PutRegistration(ctx, r) != nil {
-			pause(ctx, time.Second)
+			sleep.For(ctx, time.Second)
 			continue
 		}
 		s.mu.Lock()

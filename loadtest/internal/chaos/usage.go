@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/load/fleet"
 	"github.com/ringfleet/ringfleet/internal/load/scrape"
+	"github.com/ringfleet/ringfleet/internal/sys/sleep"
 )
 
 // resources are the resources that a node uses, by its own metrics.
@@ -130,7 +131,7 @@ func (c *chaosRun) awaitCleanNodes(ctx context.Context) []nodeAfter {
 				clean++
 			}
 		}
-		if !pause(ctx, usageInterval) {
+		if !sleep.For(ctx, usageInterval) {
 			break
 		}
 	}

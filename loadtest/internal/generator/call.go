@@ -10,6 +10,8 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/load/figures"
+	"github.com/ringfleet/ringfleet/internal/wire/clienthook"
+	"github.com/ringfleet/ringfleet/internal/wire/inspect"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -40,22 +42,22 @@ type call struct {
 }
 
 // observe records a step of one side's client, and takes the scenario's next action.
-func (c *call) observe(o client.Observation) {
+func (c *call) observe(o inspect.Observation) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if o.Step == client.StepRequested && o.Request == protocol.Send {
+	if o.Step == clienthook.StepRequested && o.Request == protocol.Send {
 		c.history.noteSent(o.At)
 		c.run.took(figures.Sent, o.At.Sub(c.intended))
 	}
 	c.history.observe(o.Side, o)
 	switch {
-	case o.Step == client.StepAnswered && o.Request == protocol.Send && o.Err == nil:
+	case o.Step == clienthook.StepAnswered && o.Request == protocol.Send && o.Err == nil:
 		c.run.took(figures.Taken, o.At.Sub(c.intended))
-	case o.Step == client.StepRequested && o.Request == protocol.Cancel:
+	case o.Step == clienthook.StepRequested && o.Request == protocol.Cancel:
 		c.cancelAt = plannedOr(c.cancelAt, o.At)
-	case o.Step == client.StepRequested && o.Request == protocol.Refuse:
+	case o.Step == clienthook.StepRequested && o.Request == protocol.Refuse:
 		c.answerAt = plannedOr(c.answerAt, o.At)
-	case o.Step == client.StepEvent:
+	case o.Step == clienthook.StepEvent:
 		c.event(o)
 	}
 	if c.history.over() && c.over.CompareAndSwap(false, true) {
@@ -71,7 +73,7 @@ func plannedOr(planned, done time.Time) time.Time {
 	return planned
 }
 
-func (c *call) event(o client.Observation) {
+func (c *call) event(o inspect.Observation) {
 	s := c.history.scenario
 	switch o.Event {
 	case client.LocalInvitationReceivedByPeer:

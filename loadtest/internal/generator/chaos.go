@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/load/judge"
+	"github.com/ringfleet/ringfleet/internal/wire/inspect"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -147,7 +148,7 @@ func (h Held) Query(ctx context.Context) (protocol.Notice, error) {
 	h.mu.Lock()
 	id := h.history.survival.id
 	h.mu.Unlock()
-	return h.caller.client.Query(ctx, id)
+	return inspect.Query(ctx, h.caller.client, id)
 }
 
 // Violate records that a promise was broken, unless the call already has a violation.

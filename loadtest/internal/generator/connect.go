@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/sys/sleep"
 	"github.com/ringfleet/ringfleet/loadtest/internal/arrivals"
 )
 
@@ -63,7 +64,7 @@ func (r *Run) loginWhenReady(ctx context.Context, u *user) error {
 		case time.Since(began) >= r.options.readyTimeout:
 			return err
 		}
-		if !pause(ctx, wait) {
+		if !sleep.For(ctx, wait) {
 			return err
 		}
 	}

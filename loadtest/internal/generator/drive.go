@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/sys/sleep"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -85,7 +86,7 @@ func (r *Run) open(ctx context.Context) {
 		calls.Go(func() { r.makeCall(ctx, r.draw(n+1, due)) })
 	}
 	if lasts := plan.Lasts(); lasts > 0 && ctx.Err() == nil { // the rest of the last stage
-		pause(ctx, time.Until(begin.Add(lasts)))
+		sleep.For(ctx, time.Until(begin.Add(lasts)))
 	}
 	calls.Wait()
 }
@@ -96,7 +97,7 @@ func (r *Run) await(ctx context.Context, due time.Time) bool {
 	if r.options.exact {
 		early = timerError
 	}
-	if wait := time.Until(due) - early; wait > 0 && !pause(ctx, wait) {
+	if wait := time.Until(due) - early; wait > 0 && !sleep.For(ctx, wait) {
 		return false
 	}
 	if left := time.Until(due); early > 0 && left > 0 {

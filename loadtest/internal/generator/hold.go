@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/load/figures"
+	"github.com/ringfleet/ringfleet/internal/sys/sleep"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/loadtest/internal/arrivals"
 	"github.com/ringfleet/ringfleet/loadtest/internal/plan"
@@ -99,9 +100,9 @@ func (r *Run) runHold(ctx context.Context) {
 	r.held.UntilS, r.held.Seconds = time.Since(r.begin).Seconds(), max(time.Until(answers), 0).Seconds()
 	fmt.Fprintf(r.out, "%6.0f s  %d of %d invitations ring at once\n", r.held.UntilS, r.held.Rang, h.count)
 	r.series.enter("holding")
-	pause(ctx, time.Until(answers))
+	sleep.For(ctx, time.Until(answers))
 	r.series.enter("answering")
-	pause(ctx, h.sending())
+	sleep.For(ctx, h.sending())
 	r.series.enter("running out")
 	calls.Wait()
 	stop()
@@ -129,7 +130,7 @@ func (r *Run) awaitRinging(ctx context.Context, begun <-chan Held, deadline time
 				ringing++
 			}
 		}
-		if ringing == int64(r.options.hold.count) || !pause(ctx, 100*time.Millisecond) {
+		if ringing == int64(r.options.hold.count) || !sleep.For(ctx, 100*time.Millisecond) {
 			return ringing
 		}
 		if time.Now().After(deadline) {

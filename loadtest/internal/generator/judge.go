@@ -6,11 +6,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/core/device"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/load/judge"
 	"github.com/ringfleet/ringfleet/internal/load/judge/observed"
+	"github.com/ringfleet/ringfleet/internal/wire/clienthook"
+	"github.com/ringfleet/ringfleet/internal/wire/inspect"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -64,17 +65,17 @@ func (h *history) noteSent(at time.Time) {
 }
 
 // observe records a step of one side's client, and checks it (P3, P4, and the tables of codes).
-func (h *history) observe(side invitation.Side, o client.Observation) {
+func (h *history) observe(side invitation.Side, o inspect.Observation) {
 	h.moments = append(h.moments, moment{at: o.At, side: side, text: describe(o)})
 	h.noteSurvival(side, o)
 	switch o.Step {
-	case client.StepViolation:
+	case clienthook.StepViolation:
 		h.noteViolation(o.Violation)
-	case client.StepRequested:
+	case clienthook.StepRequested:
 		if o.Request == protocol.Accept {
 			h.acceptRequested = o.At
 		}
-	case client.StepAnswered:
+	case clienthook.StepAnswered:
 		switch {
 		case o.Err != nil:
 		case o.Request == protocol.Send:
@@ -84,15 +85,15 @@ func (h *history) observe(side invitation.Side, o client.Observation) {
 		case (o.Request == protocol.Refuse || o.Request == protocol.Cancel) && h.endAnswered.IsZero():
 			h.endAnswered = o.At
 		}
-	case client.StepEvent:
+	case clienthook.StepEvent:
 		if e, ok := observed.Event(side, o); ok {
 			h.event(e, o)
 		}
-	case client.StepRepeated, client.StepNoticed, client.StepWord, client.StepIgnored:
+	case clienthook.StepRepeated, clienthook.StepNoticed, clienthook.StepWord, clienthook.StepIgnored:
 	}
 }
 
-func (h *history) event(ev judge.Event, o client.Observation) {
+func (h *history) event(ev judge.Event, o inspect.Observation) {
 	side, e := ev.Side, ev.Event
 	part := &h.caller
 	if side != invitation.Caller {
@@ -271,29 +272,29 @@ func outcomeOf(p *judge.Record) invitation.Outcome {
 }
 
 // describe returns an observation as a line of the history.
-func describe(o client.Observation) string {
+func describe(o inspect.Observation) string {
 	state := o.LocalState.String()
 	if o.Side == invitation.Callee {
 		state = o.RemoteState.String()
 	}
 	switch o.Step {
-	case client.StepRequested, client.StepRepeated:
+	case clienthook.StepRequested, clienthook.StepRepeated:
 		return fmt.Sprintf("%v: %v [%s]", o.Step, o.Request, state)
-	case client.StepAnswered:
+	case clienthook.StepAnswered:
 		return fmt.Sprintf("answered: %v, %v [%s]", o.Request, o.Err, state)
-	case client.StepWord:
+	case clienthook.StepWord:
 		return fmt.Sprintf("word: %v %s [%s]", o.Word.Kind, o.Word.Named, state)
-	case client.StepEvent:
+	case clienthook.StepEvent:
 		return fmt.Sprintf("event: %v %v [%s]", o.Event, o.Reason, state)
-	case client.StepViolation:
+	case clienthook.StepViolation:
 		return fmt.Sprintf("violation: %v [%s]", o.Violation, state)
-	case client.StepNoticed:
+	case clienthook.StepNoticed:
 		if n := o.Notice; n != nil && n.Side == invitation.Callee {
 			return fmt.Sprintf("told: %v %v settled=%v [%s]", n.Remote, n.Reason, n.Settled, state)
 		} else if n != nil {
 			return fmt.Sprintf("told: %v %v confirm=%q settled=%v [%s]", n.Local, n.Reason, n.Confirm, n.Settled, state)
 		}
-	case client.StepIgnored:
+	case clienthook.StepIgnored:
 	}
 	return o.Step.String()
 }

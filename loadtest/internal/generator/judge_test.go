@@ -7,12 +7,14 @@ import (
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/wire/clienthook"
+	"github.com/ringfleet/ringfleet/internal/wire/inspect"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // told makes the observation of an event, as a client would.
-func told(at time.Duration, kind client.EventKind) client.Observation {
-	o := client.Observation{Step: client.StepEvent, Event: kind, At: epoch.Add(at)}
+func told(at time.Duration, kind client.EventKind) inspect.Observation {
+	o := inspect.Observation{Step: clienthook.StepEvent, Event: kind, At: epoch.Add(at)}
 	switch kind {
 	case client.LocalInvitationReceivedByPeer:
 		o.LocalState = invitation.LocalReceivedByRemote
@@ -42,14 +44,14 @@ func told(at time.Duration, kind client.EventKind) client.Observation {
 var epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // play judges a history of events.
-func play(s *scenario, events ...client.Observation) *history {
+func play(s *scenario, events ...inspect.Observation) *history {
 	h := watch(s, events...)
 	h.finish(epoch.Add(time.Hour), conditions{})
 	return h
 }
 
 // watch records a history of events. Events of the callee's kinds are attributed to the callee.
-func watch(s *scenario, events ...client.Observation) *history {
+func watch(s *scenario, events ...inspect.Observation) *history {
 	h := &history{scenario: s, timers: s.timers.Or(invitation.DefaultTimers)}
 	h.noteSent(epoch)
 	for _, o := range events {
@@ -78,7 +80,7 @@ func TestJudgeBites(t *testing.T) {
 	for _, test := range []struct {
 		name   string
 		s      *scenario
-		events []client.Observation
+		events []inspect.Observation
 		want   string // part of the violation; "" if there is none
 	}{
 		{"accepted", accept, late(shown, ringing, remoteAccepted, accepted), ""},
@@ -86,7 +88,7 @@ func TestJudgeBites(t *testing.T) {
 		{"canceled unseen", before, late(canceled), ""},
 		{
 			"expired", expire,
-			[]client.Observation{told(0, shown), told(0, ringing), told(shortTimer, failed), told(shortTimer, remoteFailed)},
+			[]inspect.Observation{told(0, shown), told(0, ringing), told(shortTimer, failed), told(shortTimer, remoteFailed)},
 			"",
 		},
 		{"accepted by the caller only", race, late(shown, ringing, accepted, remoteCanceled), "P1"},
@@ -97,12 +99,12 @@ func TestJudgeBites(t *testing.T) {
 		{"no end of the callee", race, late(shown, ringing, canceled), "P2"},
 		{
 			"expired early", expire,
-			[]client.Observation{told(0, shown), told(time.Millisecond, failed), told(time.Millisecond, remoteFailed)},
+			[]inspect.Observation{told(0, shown), told(time.Millisecond, failed), told(time.Millisecond, remoteFailed)},
 			"P2",
 		},
 		{
 			"expired late", expire,
-			[]client.Observation{told(0, shown), told(time.Minute, failed), told(time.Minute, remoteFailed)},
+			[]inspect.Observation{told(0, shown), told(time.Minute, failed), told(time.Minute, remoteFailed)},
 			"P2",
 		},
 		{"an event after the end", accept, late(shown, remoteAccepted, accepted, ringing), "P3"},
@@ -112,21 +114,21 @@ func TestJudgeBites(t *testing.T) {
 		{"shown to who is not there", before, late(shown, remoteCanceled, canceled), "P4"},
 		{
 			"rings late, and for a moment", race,
-			[]client.Observation{
+			[]inspect.Observation{
 				told(0, canceled), told(time.Second, shown), told(time.Second+time.Millisecond, remoteCanceled),
 			},
 			"",
 		},
 		{
 			"rings late, and for long", race,
-			[]client.Observation{told(0, canceled), told(time.Second, shown), told(4*time.Second, remoteCanceled)},
+			[]inspect.Observation{told(0, canceled), told(time.Second, shown), told(4*time.Second, remoteCanceled)},
 			"P4",
 		},
 		{"an outcome that the scenario rules out", accept, late(shown, ringing, canceled, remoteCanceled), "P5"},
 		{
 			"the client saw the node break the contract", accept,
-			append(late(shown, ringing, remoteAccepted, accepted), client.Observation{
-				Step: client.StepViolation, Violation: client.OtherEnding,
+			append(late(shown, ringing, remoteAccepted, accepted), inspect.Observation{
+				Step: clienthook.StepViolation, Violation: clienthook.OtherEnding,
 			}),
 			"contract",
 		},
@@ -157,7 +159,7 @@ func TestTogetherBites(t *testing.T) {
 
 // TestExcuses shows what an absence excuses, and that a shorter one excuses nothing.
 func TestExcuses(t *testing.T) {
-	end := func(local, remote invitation.Reason, code invitation.LocalError) []client.Observation {
+	end := func(local, remote invitation.Reason, code invitation.LocalError) []inspect.Observation {
 		l, r := told(0, client.LocalInvitationFailure), told(0, client.RemoteInvitationFailure)
 		l.Reason, l.LocalCode, r.Reason = local, code, remote
 		return append(epochEvent(client.RemoteInvitationReceived, client.LocalInvitationReceivedByPeer), l, r)
@@ -173,7 +175,7 @@ func TestExcuses(t *testing.T) {
 	for _, test := range []struct {
 		name   string
 		s      *scenario
-		events []client.Observation
+		events []inspect.Observation
 		side   invitation.Side // who was away
 		limit  time.Duration
 	}{
@@ -237,8 +239,8 @@ func TestDue(t *testing.T) {
 }
 
 // epochEvent makes events that all come at once.
-func epochEvent(kinds ...client.EventKind) []client.Observation {
-	var events []client.Observation
+func epochEvent(kinds ...client.EventKind) []inspect.Observation {
+	var events []inspect.Observation
 	for _, k := range kinds {
 		events = append(events, told(0, k))
 	}

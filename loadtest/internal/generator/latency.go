@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/load/figures"
 	"github.com/ringfleet/ringfleet/internal/load/stats"
+	"github.com/ringfleet/ringfleet/internal/sys/sleep"
 )
 
 // timings are the latencies of each step, by its name. All steps have an entry from the start.
@@ -32,7 +33,7 @@ const lagInterval = 20 * time.Millisecond
 func (l *lag) watch(ctx context.Context) {
 	for {
 		before := time.Now()
-		if !pause(ctx, lagInterval) {
+		if !sleep.For(ctx, lagInterval) {
 			return
 		}
 		if late := time.Since(before) - lagInterval; int64(late) > l.max.Load() {

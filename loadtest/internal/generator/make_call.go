@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/sys/sleep"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -133,7 +134,7 @@ func (r *Run) send(ctx context.Context, c *call) bool {
 			return true
 		case errors.As(err, &retry) && errors.Is(err, invitation.LimitExceeded):
 			r.limited.Add(1)
-			if !pause(ctx, max(retry.After, 10*time.Millisecond)) {
+			if !sleep.For(ctx, max(retry.After, 10*time.Millisecond)) {
 				r.abandoned.Add(1)
 				return false
 			}
@@ -200,7 +201,7 @@ func (r *Run) requestTimeout() time.Duration {
 func (r *Run) comeLate(u *user) {
 	ctx, cancel := context.WithTimeout(context.Background(), lateBy+r.options.reconnectTimeout)
 	defer cancel()
-	if !pause(ctx, lateBy) {
+	if !sleep.For(ctx, lateBy) {
 		return
 	}
 	if err := u.loginUntil(ctx); err != nil && !errors.Is(err, client.ErrClosed) {
@@ -294,16 +295,4 @@ func (c *call) ringsLate() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.history.caller.Ended() && c.history.callee.Open() && time.Now().Before(due)
-}
-
-// pause waits for d. It returns false if ctx is done before.
-func pause(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/load/scrape"
+	"github.com/ringfleet/ringfleet/internal/sys/sleep"
 )
 
 // discover is the value of --metrics that makes the generator look up the URLs of the nodes' metrics.
@@ -48,7 +49,7 @@ func (m meters) follow(ctx context.Context, begin time.Time, every time.Duration
 			n.meter.Begin(begin)
 		}
 	}
-	for pause(ctx, every) {
+	for sleep.For(ctx, every) {
 		_ = m.read(ctx) // the meter counts errors; the next reading makes up for it
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/load/stats"
+	"github.com/ringfleet/ringfleet/internal/sys/sleep"
 )
 
 // progress has the numbers of the status. Workers send it to their leader as JSON.
@@ -70,7 +71,7 @@ func every(interval time.Duration, do func()) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() {
-		for pause(ctx, interval) {
+		for sleep.For(ctx, interval) {
 			do()
 		}
 	})

@@ -8,6 +8,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/load/figures"
 	"github.com/ringfleet/ringfleet/internal/load/stats"
 	"github.com/ringfleet/ringfleet/internal/sys/files/textfile"
+	"github.com/ringfleet/ringfleet/internal/sys/sleep"
 )
 
 // tally counts what happened in a window or a phase.
@@ -176,7 +177,7 @@ func (s *series) followMarkFile(ctx context.Context, file string) {
 	for {
 		text, _ := textfile.Read(file)
 		s.enter(textfile.Unquote(text[:min(len(text), maxMark)]))
-		if !pause(ctx, markInterval) {
+		if !sleep.For(ctx, markInterval) {
 			return
 		}
 	}

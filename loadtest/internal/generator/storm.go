@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/load/figures"
+	"github.com/ringfleet/ringfleet/internal/sys/sleep"
 )
 
 // loginInStorm logs a user in, and retries until --reconnect-timeout.
@@ -45,16 +46,16 @@ func (r *Run) runStorm(ctx context.Context) error {
 	}
 	random := rand.New(rand.NewPCG(r.options.Seed, cutStream))
 	for range r.options.cuts {
-		if !pause(ctx, r.options.cutEvery) {
+		if !sleep.For(ctx, r.options.cutEvery) {
 			break
 		}
 		storm.Cuts = append(storm.Cuts, r.cut(ctx, random, len(storm.Cuts)+1))
 	}
 	switch {
 	case r.options.Duration > 0:
-		pause(ctx, time.Until(r.begin.Add(r.options.Duration)))
+		sleep.For(ctx, time.Until(r.begin.Add(r.options.Duration)))
 	case r.options.cuts > 0:
-		pause(ctx, r.options.cutEvery)
+		sleep.For(ctx, r.options.cutEvery)
 	case !r.options.open():
 	default:
 		calls.Wait()
@@ -88,7 +89,7 @@ func (r *Run) cut(ctx context.Context, random *rand.Rand, n int) figures.Cut {
 	for {
 		gone = slices.DeleteFunc(gone, func(u *user) bool { return u.client.Connected() })
 		one.Seconds = time.Since(begin).Seconds()
-		if len(gone) == 0 || time.Since(begin) > limit || !pause(ctx, backInterval) {
+		if len(gone) == 0 || time.Since(begin) > limit || !sleep.For(ctx, backInterval) {
 			break
 		}
 	}

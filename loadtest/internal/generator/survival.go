@@ -3,10 +3,11 @@ package generator
 import (
 	"time"
 
-	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/core/device"
 	"github.com/ringfleet/ringfleet/internal/load/judge"
 	"github.com/ringfleet/ringfleet/internal/load/judge/observed"
+	"github.com/ringfleet/ringfleet/internal/wire/clienthook"
+	"github.com/ringfleet/ringfleet/internal/wire/inspect"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -15,7 +16,7 @@ import (
 type survival struct {
 	id        invitation.ID
 	deadlines []deadline
-	withheld  []client.Violation // events that the client withheld from its application
+	withheld  []clienthook.Violation // events that the client withheld from its application
 }
 
 // deadline is a deadline that a side received.
@@ -30,7 +31,7 @@ type deadline struct {
 const maxDeadlines = 256
 
 // noteSurvival records the id, content and deadline in an observation.
-func (h *history) noteSurvival(side invitation.Side, o client.Observation) {
+func (h *history) noteSurvival(side invitation.Side, o inspect.Observation) {
 	s := &h.survival
 	switch {
 	case o.ID == (invitation.ID{}):
@@ -41,7 +42,7 @@ func (h *history) noteSurvival(side invitation.Side, o client.Observation) {
 		s.id = o.ID // report each change once
 	}
 	n := o.Notice
-	if n == nil || o.Step != client.StepNoticed && o.Step != client.StepAnswered {
+	if n == nil || o.Step != clienthook.StepNoticed && o.Step != clienthook.StepAnswered {
 		return
 	}
 	if side == invitation.Callee && n.Content != "" && n.Content != h.content {
@@ -116,7 +117,7 @@ func (h *history) expiredUnheard(cond conditions) bool {
 
 // noteViolation records a message with which a node violates the protocol, as the client reports it. A confirmation
 // that was not requested is always a violation.
-func (h *history) noteViolation(v client.Violation) {
+func (h *history) noteViolation(v clienthook.Violation) {
 	if observed.Inexcusable(v) {
 		h.violations = append(h.violations, "contract: "+v.String())
 		return

@@ -8,6 +8,8 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/load/faults"
+	"github.com/ringfleet/ringfleet/internal/wire/clienthook"
+	"github.com/ringfleet/ringfleet/internal/wire/inspect"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -15,7 +17,7 @@ import (
 var firstID, secondID = invitation.ID{1}, invitation.ID{2}
 
 // notice makes the observation of a state that a side was told, with the time that remains.
-func notice(at time.Duration, side invitation.Side, ringing bool, remaining time.Duration) client.Observation {
+func notice(at time.Duration, side invitation.Side, ringing bool, remaining time.Duration) inspect.Observation {
 	n := &protocol.Notice{ID: firstID, Side: side, Remaining: remaining}
 	switch {
 	case side == invitation.Callee:
@@ -25,7 +27,7 @@ func notice(at time.Duration, side invitation.Side, ringing bool, remaining time
 	default:
 		n.Local = invitation.LocalSentToRemote
 	}
-	return client.Observation{Step: client.StepNoticed, At: epoch.Add(at), ID: firstID, Side: side, Notice: n}
+	return inspect.Observation{Step: clienthook.StepNoticed, At: epoch.Add(at), ID: firstID, Side: side, Notice: n}
 }
 
 // fault returns a fault that began and ended at times after the epoch.
@@ -36,12 +38,12 @@ func fault(kind faults.Kind, began, ended time.Duration) faults.Record {
 }
 
 // judged judges a history under faults, some time after its end.
-func judged(s *scenario, records []faults.Record, observed ...client.Observation) *history {
+func judged(s *scenario, records []faults.Record, observed ...inspect.Observation) *history {
 	h := &history{scenario: s, timers: s.timers.Or(invitation.DefaultTimers), content: "content"}
 	h.noteSent(epoch)
 	for _, o := range observed {
 		side := o.Side
-		if o.Step == client.StepEvent {
+		if o.Step == clienthook.StepEvent {
 			side = invitation.Caller
 			if o.Event >= client.RemoteInvitationReceived {
 				side = invitation.Callee
@@ -67,21 +69,21 @@ func TestSurvivalBites(t *testing.T) {
 		s              = time.Second
 	)
 	shown, ringing := told(0, client.RemoteInvitationReceived), told(0, client.LocalInvitationReceivedByPeer)
-	ends := func(at time.Duration) []client.Observation {
-		return []client.Observation{told(at, client.RemoteInvitationAccepted), told(at, client.LocalInvitationAccepted)}
+	ends := func(at time.Duration) []inspect.Observation {
+		return []inspect.Observation{told(at, client.RemoteInvitationAccepted), told(at, client.LocalInvitationAccepted)}
 	}
-	expires := func(at time.Duration) []client.Observation {
-		return []client.Observation{told(at, client.LocalInvitationFailure), told(at, client.RemoteInvitationFailure)}
+	expires := func(at time.Duration) []inspect.Observation {
+		return []inspect.Observation{told(at, client.LocalInvitationFailure), told(at, client.RemoteInvitationFailure)}
 	}
-	kinds := []client.Observation{told(2*s, client.LocalInvitationCanceled), told(2*s, client.RemoteInvitationRefused)}
-	accepts := []client.Observation{{Step: client.StepRequested, Request: protocol.Accept, Side: callee, At: epoch}}
-	answered := []client.Observation{
-		accepts[0], {Step: client.StepAnswered, Request: protocol.Accept, Side: callee, At: epoch},
+	kinds := []inspect.Observation{told(2*s, client.LocalInvitationCanceled), told(2*s, client.RemoteInvitationRefused)}
+	accepts := []inspect.Observation{{Step: clienthook.StepRequested, Request: protocol.Accept, Side: callee, At: epoch}}
+	answered := []inspect.Observation{
+		accepts[0], {Step: clienthook.StepAnswered, Request: protocol.Accept, Side: callee, At: epoch},
 	}
-	noCaller := func(at time.Duration) []client.Observation {
+	noCaller := func(at time.Duration) []inspect.Observation {
 		o := told(at, client.RemoteInvitationFailure)
 		o.RemoteCode, o.Reason = invitation.RemoteLocalOffline, invitation.CallerOffline
-		return []client.Observation{told(s, client.LocalInvitationCanceled), o}
+		return []inspect.Observation{told(s, client.LocalInvitationCanceled), o}
 	}
 	otherID, otherContent := notice(2*s, callee, true, 58*s), notice(2*s, callee, true, 58*s)
 	otherID.ID, otherContent.Notice.Content = secondID, "contents"
@@ -91,48 +93,48 @@ func TestSurvivalBites(t *testing.T) {
 		name   string
 		s      *scenario
 		faults []faults.Record
-		middle []client.Observation
-		end    []client.Observation
+		middle []inspect.Observation
+		end    []inspect.Observation
 		want   string // part of the violation; "" if there is none
 		allow  bool   // by a fault
 	}{
 		{
 			"kept over a kill", accept, kill,
-			[]client.Observation{notice(0, caller, true, 60*s), notice(20*s, caller, true, 40*s)},
+			[]inspect.Observation{notice(0, caller, true, 60*s), notice(20*s, caller, true, 40*s)},
 			ends(21 * s), "", false,
 		},
-		{"another id", accept, kill, []client.Observation{otherID}, ends(3 * s), "P6", false},
-		{"another content", accept, kill, []client.Observation{otherContent}, ends(3 * s), "P6", false},
+		{"another id", accept, kill, []inspect.Observation{otherID}, ends(3 * s), "P6", false},
+		{"another content", accept, kill, []inspect.Observation{otherContent}, ends(3 * s), "P6", false},
 		{
 			"a deadline restarted in the caller's view", accept, kill,
-			[]client.Observation{notice(20*s, caller, true, 60*s)},
+			[]inspect.Observation{notice(20*s, caller, true, 60*s)},
 			ends(21 * s), "P6", false,
 		},
 		{
 			"a deadline restarted in the callee's view", accept, kill,
-			[]client.Observation{notice(20*s, callee, true, 60*s)},
+			[]inspect.Observation{notice(20*s, callee, true, 60*s)},
 			ends(21 * s), "P6", false,
 		},
 		{
 			"a deadline too soon", accept, kill,
-			[]client.Observation{notice(10*s, caller, true, 20*s)},
+			[]inspect.Observation{notice(10*s, caller, true, 20*s)},
 			ends(11 * s), "P6",
 			false,
 		},
 		{
 			"a notice that was under way during a cut", accept, cut,
-			[]client.Observation{notice(15*s, caller, true, 50*s)},
+			[]inspect.Observation{notice(15*s, caller, true, 50*s)},
 			ends(16 * s), "", false,
 		},
 		{
 			"the same without a cut", accept, nil,
-			[]client.Observation{notice(15*s, caller, true, 50*s)},
+			[]inspect.Observation{notice(15*s, caller, true, 50*s)},
 			ends(16 * s), "P6",
 			false,
 		},
 		{
 			"back after the deadline", accept, nil,
-			[]client.Observation{notice(70*s, caller, true, time.Millisecond)},
+			[]inspect.Observation{notice(70*s, caller, true, time.Millisecond)},
 			ends(70 * s), "", false,
 		},
 		{
@@ -162,7 +164,7 @@ func TestSurvivalBites(t *testing.T) {
 		{"expired though it was to be accepted", accept, kill, nil, expires(60 * s), "P5", false},
 		{
 			"canceled though it was to be accepted", accept, kill, nil,
-			[]client.Observation{told(3*s, client.LocalInvitationCanceled), told(3*s, client.RemoteInvitationCanceled)},
+			[]inspect.Observation{told(3*s, client.LocalInvitationCanceled), told(3*s, client.RemoteInvitationCanceled)},
 			"P5",
 			false,
 		},
@@ -176,7 +178,7 @@ func TestSurvivalBites(t *testing.T) {
 		{"two kinds of no call, together", race, nil, nil, kinds, "P1", false},
 		{
 			"accepted on one side, apart", race, cut, nil,
-			[]client.Observation{told(2*s, client.LocalInvitationCanceled), told(2*s, client.RemoteInvitationAccepted)},
+			[]inspect.Observation{told(2*s, client.LocalInvitationCanceled), told(2*s, client.RemoteInvitationAccepted)},
 			"P1",
 			false,
 		},
@@ -185,7 +187,7 @@ func TestSurvivalBites(t *testing.T) {
 		{"an answered accept ends with the ringing", race, kill, answered, noCaller(60 * s), "P2", true},
 		{"no end, though there was a fault", accept, kill, nil, nil, "P2", false},
 	} {
-		observed := append([]client.Observation{shown, ringing}, test.middle...)
+		observed := append([]inspect.Observation{shown, ringing}, test.middle...)
 		h := judged(test.s, test.faults, append(observed, test.end...)...)
 		broken := strings.Join(h.violations, "; ")
 		if test.want == "" && broken != "" || !strings.Contains(broken, test.want) || (h.allowed != "") != test.allow {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/sleep"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -65,7 +66,7 @@ func TestGuestsStayForLateOffers(t *testing.T) {
 type slowLogins struct{ door }
 
 func (s *slowLogins) Dial(ctx context.Context, login invitation.Login, receiver client.Receiver) (client.Link, error) {
-	if !pause(ctx, time.Second) {
+	if !sleep.For(ctx, time.Second) {
 		return nil, ctx.Err()
 	}
 	return s.door.Dial(ctx, login, receiver)

@@ -10,6 +10,9 @@ import (
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/load/figures"
+	"github.com/ringfleet/ringfleet/internal/sys/sleep"
+	"github.com/ringfleet/ringfleet/internal/wire/clienthook"
+	"github.com/ringfleet/ringfleet/internal/wire/inspect"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -44,10 +47,10 @@ func (r *Run) newUser(name invitation.User, number uint64, options ...func(*clie
 	// Users try about three times within the timeout. They never wait longer than the SDK does by default, because a
 	// generous timeout would otherwise make them come back later than real phones.
 	retry := min(max(r.options.reconnectTimeout/3, time.Second), 10*time.Second)
-	o := client.Options{
-		User: name, Device: "load", Observer: u.observe, OnEvent: func(client.Event) {},
+	o := inspect.Observed(u.observe, client.Options{
+		User: name, Device: "load", OnEvent: func(client.Event) {},
 		DialTimeout: retry, MaxBackoff: retry,
-	}
+	})
 	for _, change := range options {
 		change(&o)
 	}
@@ -102,7 +105,7 @@ func (u *user) loginUntil(ctx context.Context) error {
 		if u.run.options.storm {
 			wait = loginBackoff(round)
 		}
-		if !pause(ctx, wait) {
+		if !sleep.For(ctx, wait) {
 			return err
 		}
 	}
@@ -118,11 +121,11 @@ func (u *user) fail(err error) {
 }
 
 // observe receives each step of the client's protocol. The client calls it with its lock held.
-func (u *user) observe(o client.Observation) {
+func (u *user) observe(o inspect.Observation) {
 	switch o.Step {
-	case client.StepEvent:
+	case clienthook.StepEvent:
 		u.noteSession(o)
-	case client.StepRepeated:
+	case clienthook.StepRepeated:
 		u.run.repeats.Add(1)
 	default:
 	}
@@ -134,7 +137,7 @@ func (u *user) observe(o client.Observation) {
 }
 
 // noteSession records an event of the session.
-func (u *user) noteSession(o client.Observation) {
+func (u *user) noteSession(o inspect.Observation) {
 	switch o.Event {
 	case client.SessionConnected:
 		u.connectedTo = u.carrier.node()
@@ -234,17 +237,17 @@ func isMove(cause error) bool {
 }
 
 // find returns the call that an observation belongs to; nil if there is none, or it has been judged.
-func (u *user) find(o client.Observation) *call {
+func (u *user) find(o inspect.Observation) *call {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if o.Side == invitation.Caller {
-		if u.expected != nil && o.Step == client.StepRequested && u.outgoing[o.Local] == nil {
+		if u.expected != nil && o.Step == clienthook.StepRequested && u.outgoing[o.Local] == nil {
 			u.outgoing[o.Local], u.expected = u.expected, nil
 		}
 		return u.outgoing[o.Local]
 	}
 	c := u.incoming[o.ID]
-	if c == nil && o.Step == client.StepNoticed && o.Notice != nil && o.Notice.Side == invitation.Callee {
+	if c == nil && o.Step == clienthook.StepNoticed && o.Notice != nil && o.Notice.Side == invitation.Callee {
 		if found, ok := u.run.calls.Load(o.Notice.Content); ok {
 			if c, ok = found.(*call); ok {
 				c = c.together.to(u.name, c)

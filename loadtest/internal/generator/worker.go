@@ -17,6 +17,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
 	"github.com/ringfleet/ringfleet/internal/load/figures"
+	"github.com/ringfleet/ringfleet/internal/sys/sleep"
 )
 
 // tokenVariable is the environment variable with the token that a worker presents to its leader.
@@ -184,7 +185,7 @@ func dialLeader(ctx context.Context, address string, wait time.Duration) (*worke
 		if err == nil {
 			return newWorkerConn(conn), nil
 		}
-		if !pause(ctx, 200*time.Millisecond) {
+		if !sleep.For(ctx, 200*time.Millisecond) {
 			return nil, fmt.Errorf("join the leader: %w", err)
 		}
 	}

@@ -8,6 +8,8 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/core/device"
 	"github.com/ringfleet/ringfleet/internal/load/judge"
+	"github.com/ringfleet/ringfleet/internal/wire/clienthook"
+	"github.com/ringfleet/ringfleet/internal/wire/inspect"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -37,8 +39,8 @@ var machineEvents = map[client.EventKind]device.Event{
 }
 
 // Event converts an observation for [judge.Record.Observe]. It returns false unless o is an event of an invitation.
-func Event(side invitation.Side, o client.Observation) (judge.Event, bool) {
-	if o.Step != client.StepEvent {
+func Event(side invitation.Side, o inspect.Observation) (judge.Event, bool) {
+	if o.Step != clienthook.StepEvent {
 		return judge.Event{}, false
 	}
 	e := judge.Event{Side: side, Event: machineEvents[o.Event], Reason: o.Reason}
@@ -51,8 +53,8 @@ func Event(side invitation.Side, o client.Observation) (judge.Event, bool) {
 }
 
 // Inexcusable reports whether v breaks the contract even during a fault (docs/spec.md §7, P7).
-func Inexcusable(v client.Violation) bool {
-	return v == client.AcceptedUnconfirmed || v == client.AcceptedUnasked
+func Inexcusable(v clienthook.Violation) bool {
+	return v == clienthook.AcceptedUnconfirmed || v == clienthook.AcceptedUnasked
 }
 
 // HungUp reports whether a call has ended because the given party has hung up with the given text.

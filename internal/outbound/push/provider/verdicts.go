@@ -5,9 +5,10 @@ import (
 	"crypto/tls"
 	"errors"
 	"net/http"
-	"strconv"
 	"strings"
 	"time"
+
+	"github.com/ringfleet/ringfleet/internal/sys/web/retryafter"
 )
 
 const (
@@ -47,24 +48,20 @@ func ByStatus(r Response, throttled Scope) Verdict {
 	case r.Status == http.StatusTooManyRequests:
 		v.Throttle(r, throttled)
 	case r.Status >= http.StatusInternalServerError:
-		v.Action, v.After = Retry, max(retryAfter(r.Header.Get("Retry-After")), failureWait)
+		v.Action, v.After = Retry, max(retryAfter(r.Header), failureWait)
 	}
 	return v
 }
 
 // Throttle makes v the verdict for a response that asks the pushes in a scope to wait.
 func (v *Verdict) Throttle(r Response, scope Scope) {
-	v.Action, v.After, v.Scope = Retry, cmp.Or(retryAfter(r.Header.Get("Retry-After")), throttleWait), scope
+	v.Action, v.After, v.Scope = Retry, cmp.Or(retryAfter(r.Header), throttleWait), scope
 }
 
-// retryAfter parses the header Retry-After, which has seconds or a date. It returns 0 for an invalid header.
-func retryAfter(header string) time.Duration {
-	var wait time.Duration
-	if seconds, err := strconv.ParseUint(header, 10, 64); err == nil {
-		wait = time.Duration(min(seconds, uint64(maxWait/time.Second))) * time.Second
-	} else if date, err := http.ParseTime(header); err == nil {
-		wait = time.Until(date)
-	} else {
+// retryAfter returns the wait that a response asks for, from a second to maxWait. It returns 0 if there is none.
+func retryAfter(header http.Header) time.Duration {
+	wait, ok := retryafter.Parse(header)
+	if !ok {
 		return 0
 	}
 	return min(max(wait, time.Second), maxWait)

@@ -2,10 +2,10 @@
 package local
 
 import (
-	"net"
 	"net/http"
 	"net/netip"
-	"strings"
+
+	"github.com/ringfleet/ringfleet/internal/sys/ipaddr"
 )
 
 // proxyHeaders show that a request has come through a proxy, and so perhaps from another machine.
@@ -33,14 +33,5 @@ func isLocal(r *http.Request) bool {
 		return false
 	}
 	// With DNS rebinding a web page reaches loopback under its own host name.
-	return IsHost(r.Host)
-}
-
-// IsHost reports whether a host, with or without a port, is localhost or a loopback address.
-func IsHost(address string) bool {
-	host, _, err := net.SplitHostPort(address)
-	if err != nil {
-		host = strings.Trim(address, "[]")
-	}
-	return host == "localhost" || net.ParseIP(host).IsLoopback()
+	return ipaddr.IsLoopback(r.Host)
 }

@@ -11,6 +11,8 @@ import (
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/verify/conformance/adapter"
+	"github.com/ringfleet/ringfleet/internal/wire/clienthook"
+	"github.com/ringfleet/ringfleet/internal/wire/inspect"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/push"
 )
@@ -52,11 +54,11 @@ func newApp(h *host, c command) *app {
 	if c.Tokens {
 		carrier.Token = func(ctx context.Context) (string, error) { return h.token(ctx, a.name) }
 	}
-	options := client.Options{
+	options := inspect.Observed(a.observe, client.Options{
 		User: invitation.User(c.User), Device: invitation.Device(c.Device), CallWaiting: c.CallWaiting,
-		Observer: a.observe, Profile: invitation.Profile{Name: c.Name, Picture: c.Picture}, Joinable: c.Joinable,
+		Profile: invitation.Profile{Name: c.Name, Picture: c.Picture}, Joinable: c.Joinable,
 		Groups: c.Groups,
-	}
+	})
 	if h.script != nil {
 		fake := network{h.script, a.name}
 		carrier.JSON, carrier.NetDial, options.HTTPClient = true, fake.dial, &http.Client{Transport: fake}
@@ -99,12 +101,12 @@ func (a *app) work() {
 
 // observe reports the events of the session. It does not use OnEvent, because setting that callback makes the client
 // show offers.
-func (a *app) observe(o client.Observation) {
+func (a *app) observe(o inspect.Observation) {
 	select {
 	case a.changed <- struct{}{}:
 	default:
 	}
-	if o.Step != client.StepEvent {
+	if o.Step != clienthook.StepEvent {
 		return
 	}
 	switch o.Event {

@@ -8,6 +8,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/device"
 	"github.com/ringfleet/ringfleet/internal/load/judge"
 	"github.com/ringfleet/ringfleet/internal/load/judge/observed"
+	"github.com/ringfleet/ringfleet/internal/wire/inspect"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -46,7 +47,7 @@ func (p *phone) findOrAdd(id invitation.ID) *incoming {
 }
 
 // observeIncoming records a step of an invitation to the phone. The phone's mutex is held.
-func (p *phone) observeIncoming(o client.Observation) {
+func (p *phone) observeIncoming(o inspect.Observation) {
 	if n := o.Notice; n != nil && n.Remote == invitation.RemoteInvitationReceived {
 		p.findOrAdd(n.ID)
 	}

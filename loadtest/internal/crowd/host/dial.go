@@ -9,6 +9,8 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/load/judge"
 	"github.com/ringfleet/ringfleet/internal/load/judge/observed"
+	"github.com/ringfleet/ringfleet/internal/wire/clienthook"
+	"github.com/ringfleet/ringfleet/internal/wire/inspect"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/loadtest/internal/crowd/child"
 )
@@ -110,8 +112,8 @@ func (p *phone) awaitAnswer(call *client.Call, d *dialing) {
 }
 
 // observeOutgoing records a step of an invitation that the phone has sent. The phone's mutex is held.
-func (p *phone) observeOutgoing(o client.Observation) {
-	if o.Step == client.StepRequested && o.Request == protocol.Send {
+func (p *phone) observeOutgoing(o inspect.Observation) {
+	if o.Step == clienthook.StepRequested && o.Request == protocol.Send {
 		p.local = o.Local
 		p.sent.Sent()
 	}
@@ -126,7 +128,7 @@ func (p *phone) observeOutgoing(o client.Observation) {
 	}
 }
 
-func (d *dialing) observe(o client.Observation) {
+func (d *dialing) observe(o inspect.Observation) {
 	d.seen.ID = o.ID
 	wait := max(time.Since(d.began), 1)
 	switch {
@@ -135,7 +137,7 @@ func (d *dialing) observe(o client.Observation) {
 		close(d.rang)
 	case o.Event.Terminal():
 		d.seen.Answer = wait
-	case o.Step == client.StepAnswered && o.Request == protocol.Send:
+	case o.Step == clienthook.StepAnswered && o.Request == protocol.Send:
 		cause := refusalCause(o.Err)
 		if cause == "" {
 			return

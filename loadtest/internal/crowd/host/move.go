@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/wire/inspect"
 )
 
 // Move is the return of a phone that has lost its connection.
@@ -22,7 +23,7 @@ type absence struct {
 }
 
 // observeConnection records the loss and the return of the connection. The phone's mutex is held.
-func (p *phone) observeConnection(o client.Observation) {
+func (p *phone) observeConnection(o inspect.Observation) {
 	h := p.host
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -8,6 +8,8 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/load/judge"
 	"github.com/ringfleet/ringfleet/internal/load/judge/observed"
+	"github.com/ringfleet/ringfleet/internal/wire/clienthook"
+	"github.com/ringfleet/ringfleet/internal/wire/inspect"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/loadtest/internal/crowd/child"
 )
@@ -48,9 +50,9 @@ func (h *Host) Login(numbers []Number, _ *child.None) error {
 		if n < h.config.Unanswered {
 			p.ringing = new(ringClock)
 		}
-		c, err := client.Dial(ctx, h.carrier, client.Options{
-			User: n.User(), Device: "load", Observer: p.observe, OnCall: p.accept,
-		})
+		c, err := client.Dial(ctx, h.carrier, inspect.Observed(p.observe, client.Options{
+			User: n.User(), Device: "load", OnCall: p.accept,
+		}))
 		if err != nil {
 			return fmt.Errorf("log in %s: %w", n.User(), err)
 		}
@@ -71,14 +73,14 @@ func (h *Host) phone(n Number) *phone {
 }
 
 // observe receives each step of the client's protocol.
-func (p *phone) observe(o client.Observation) {
+func (p *phone) observe(o inspect.Observation) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.ringing != nil {
 		p.observeRinging(o)
 	}
 	switch {
-	case o.Step == client.StepViolation:
+	case o.Step == clienthook.StepViolation:
 		p.report(judge.Violation{Promise: "contract", What: o.Violation.String()}, !observed.Inexcusable(o.Violation))
 	case o.Event == client.SessionEnded:
 		p.report(judge.Violation{Promise: judge.P6, What: fmt.Sprint("a session has ended: ", o.Err)}, false)

@@ -5,6 +5,8 @@ import (
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/wire/clienthook"
+	"github.com/ringfleet/ringfleet/internal/wire/inspect"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -22,10 +24,10 @@ type Rung struct {
 type ringClock struct{ started, rang time.Time }
 
 // observeRinging times a call that nobody answers, and keeps its outcome for the next sweep. The phone's mutex is held.
-func (p *phone) observeRinging(o client.Observation) {
+func (p *phone) observeRinging(o inspect.Observation) {
 	clock, now := p.ringing, time.Now()
 	switch {
-	case o.Step == client.StepRequested && o.Request == protocol.Send:
+	case o.Step == clienthook.StepRequested && o.Request == protocol.Send:
 		clock.started = now
 	case o.Event == client.LocalInvitationReceivedByPeer:
 		clock.rang = now

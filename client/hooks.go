@@ -1,0 +1,23 @@
+package client
+
+import (
+	"context"
+
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/wire/clienthook"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+func init() {
+	clienthook.Observe = func(options, observer any) {
+		options.(*Options).observer = observer.(func(observation))
+	}
+	clienthook.Query = func(ctx context.Context, c any, id invitation.ID) (protocol.Notice, error) {
+		return c.(*Client).query(ctx, id)
+	}
+	clienthook.SavedAddition = func(saved any) **protocol.Addition { return &saved.(*Saved).addition }
+	clienthook.SetAddition = func(local any, a *protocol.Addition) error {
+		l := local.(*LocalInvitation)
+		return l.set(func() { l.adds = a })
+	}
+}
