@@ -135,35 +135,6 @@ linters:
 
     depguard:
       rules:
-        # The pure packages: the same list as in internal/verify/repocheck/arch_test.go, which also prints the reasons
-        # and checks indirect imports. The copy here lets an editor show a violation at once.
-        pure:
-          list-mode: strict
-          files:
-            - "**/invitation/*.go"
-            - "**/invitation/**/*.go"
-            - "**/cluster/placement/*.go"
-            - "**/cluster/directory/*.go"
-            - "!$test"
-          allow:
-            - cmp
-            - crypto/sha256
-            - encoding
-            - errors
-            - fmt
-            - iter
-            - maps
-            - math/bits
-            - slices
-            - sort
-            - strconv
-            - strings
-            - time
-            - unicode
-            - unique
-            - github.com/ringfleet/ringfleet/invitation
-            - github.com/ringfleet/ringfleet/internal/sys/ratelimit
-            - github.com/ringfleet/ringfleet/internal/core/strength
         everywhere:
           list-mode: lax
           files:
@@ -201,7 +172,7 @@ linters:
     rules:
       # These rules apply only to the pure packages. All other code may read the clock.
       - linters: [forbidigo]
-        path-except: ^(invitation|internal/core/call|cluster/placement|cluster/directory)/
+        path-except: ^(invitation|internal/core|internal/sys/mono|cluster/placement|cluster/directory)/
       # Tests of the core may use rand with a seed and print what they found.
       - linters: [forbidigo]
         path: _test\.go$
@@ -214,7 +185,7 @@ linters:
         source: "\\.(Close|Shutdown|Stop)\\("
       # A command that cannot write to its terminal has nowhere to report that error.
       - linters: [errcheck]
-        path: ^(cmd|internal/command/nodecmd|internal/verify/fleet/(chaos|crowd)|loadtest|examples)/
+        path: ^(cmd|internal/command/nodecmd|loadtest|examples)/
         text: "`fmt\\.Fprint"
       # An error from closing a connection, a body or a read-only file is of no use.
       - linters: [errcheck]

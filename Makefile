@@ -53,11 +53,11 @@ test: ## Run every test (what CI and the README run; FULL=1: scale tests and ran
 
 .PHONY: race
 # These packages have no goroutines, or their tests only start other processes.
-RACELESS = /(invitation(/.*)?|internal/verify/sim|deploy/test$(if $(FULL),,|$(TOOLS)|$(WITH_SQLITE)|internal/verify/moves))$$
+RACELESS = /(invitation|internal/core/(device|facts|home|protocol|session)|internal/verify/sim|deploy/test$(if $(FULL),,|$(TOOLS)|$(WITH_SQLITE)|internal/verify/moves))$$
 # These packages are slow under the detector, and FULL=1 adds them. The tools serve no calls. The tests
 # of the others compile and run SQLite, or overload whole nodes. internal/verify/e2e runs whole nodes without either.
-TOOLS = (loadtest|cmd|deploy|examples|internal/command|internal/verify/(conformance|fleet|repocheck))(/.*)?
-WITH_SQLITE = store(/.*)?|internal/node(/calllog|/storage)?|internal/verify/(deliveries|stories|testdb)
+TOOLS = (loadtest|cmd|deploy|examples|internal/(command|load)|internal/verify/(conformance|fleet|repocheck))(/.*)?
+WITH_SQLITE = store(/.*)?|internal/storage(/sqlstore)?|internal/node(/calllog)?|internal/verify/(deliveries|stories|testdb)
 
 # -cpu 1: in Go 1.26 the timers of a synctest bubble share one state of the race detector, which crashes when two threads
 # fire them at once (compare go.dev/issue/78156). The detector finds races between goroutines of one thread, too.

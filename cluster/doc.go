@@ -7,6 +7,8 @@
 //	link         carries envelopes to other nodes: in memory, or over TCP and TLS
 //	balance      when a node sends devices to other nodes
 //
+// This package is no API: it is a part of the node, and may change in any release.
+//
 // # Usage
 //
 //	peers := …                           // a Link, of package link

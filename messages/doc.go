@@ -1,5 +1,5 @@
 // Package messages holds the protobuf schemas of ringfleet's protocols and, in the packages below
-// it, the Go code generated from them. Nothing is exported here.
+// it, the Go code generated from them. This package is no API, because it exports nothing.
 //
 //	proto/ringfleet/client/v1   what a device and a node say to each other, public
 //	clientpb                    the same in Go

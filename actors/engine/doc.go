@@ -5,6 +5,8 @@
 // docs/contributors/adr/0005-protoactor-engine.md gives the reasons, and explains why protoactor's cluster package is
 // not used.
 //
+// This package is no API: it is a part of the node, and may change in any release.
+//
 // # Usage
 //
 //	sys := engine.New(engine.Options{})

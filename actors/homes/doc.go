@@ -11,6 +11,8 @@
 //	err = host.FromDevice(device, conn, up)
 //	err = host.Receive(message)                     // from other nodes
 //
+// This package is no API: it is a part of the node, and may change in any release.
+//
 // # Failure
 //
 // After a panic in a home or an invitation, the engine's supervisor calls OnPanic and resumes the actor. The panic may

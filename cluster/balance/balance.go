@@ -14,6 +14,8 @@
 // why nodes stop before the load is quite even, and wait for the end of a rollout.
 //
 // A [Balancer] is not safe for concurrent use.
+//
+// This package is no API: it is a part of the node, and may change in any release.
 package balance
 
 import (

@@ -5,6 +5,8 @@
 // A [Table] is pure: time is an argument, and the messages to send are the result. It is not safe for concurrent use; a
 // host may split its part into several tables with a lock each.
 //
+// This package is no API: it is a part of the node, and may change in any release.
+//
 // # The order of logins
 //
 // Logins and connections are numbered by the wall clocks of their nodes, which may differ. Homes also send how long ago

@@ -6,6 +6,8 @@
 // Start takes the function that receives envelopes, usually Router.Receive. Goroutines of the link call it, one at a
 // time for each peer. It must not block, and must not keep the bytes after it returns.
 //
+// This package is no API: it is a part of the node, and may change in any release.
+//
 // # Stream
 //
 // Each node opens one connection to each other member, and sends envelopes only on that connection. So there are two

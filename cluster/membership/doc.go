@@ -9,6 +9,8 @@
 //	…
 //	err = m.Leave(ctx)
 //
+// This package is no API: it is a part of the node, and may change in any release.
+//
 // # Names, boots and conflicts
 //
 // A member's name is the same after a restart; its boot number is higher. In the gossip each start is a node of its

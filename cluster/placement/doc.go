@@ -4,6 +4,8 @@
 //	table, err := placement.New([]string{"node-0", "node-1", "node-2"})
 //	owner, ok := table.Owner(invitation.ShardOf("alice"))
 //
+// This package is no API: it is a part of the node, and may change in any release.
+//
 // # Guarantees
 //
 // Agreement: the table is a function of the set of names; order and repetition do not matter. The function is part of

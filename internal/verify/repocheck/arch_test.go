@@ -13,7 +13,7 @@ import (
 // command, so that Go's test cache sees every file that a result depends on.
 
 // A rule applies to the files of some packages, except their tests. A package is written as a path from the root of the
-// repository, "./internal/gateway"; the root is "."; "/..." adds the packages below. "std" is the standard library, "others" all
+// repository, "./client"; the root is "."; "/..." adds the packages below. "std" is the standard library, "others" all
 // other modules.
 type rule struct {
 	in     []string // the packages that the rule applies to
@@ -38,50 +38,48 @@ var serverSide = []string{
 	"./messages/peerpb", protoactor, memberlist,
 }
 
+// vocabulary lists the packages whose types all state machines share.
+var vocabulary = []string{"./invitation", "./internal/core/protocol", "./internal/sys/mono"}
+
+// layers lists the folders of internal, from the bottom up.
+var layers = []string{
+	"sys", "core", "wire", "peer", "gateway", "outbound", "storage", "api", "node", "command", "load", "verify",
+}
+
 var rules = []rule{
 	{
-		in: []string{"./invitation/...", "./cluster/placement", "./cluster/directory", "./internal/core/strength"},
-		only: []string{
-			"./invitation/...", "cmp", "crypto/sha256", "encoding/...", "errors", "fmt", "iter", "maps", "math/bits",
-			"slices", "sort", "strconv", "strings", "time", "unicode", "unicode/utf8", "unique", "./internal/sys/ratelimit",
-			"./internal/core/strength",
-		},
+		in: pure,
+		only: slices.Concat(pure, []string{
+			"bytes", "cmp", "crypto/aes", "crypto/cipher", "crypto/hmac", "crypto/sha256", "encoding/...", "errors", "fmt",
+			"hash", "iter", "maps", "math", "math/bits", "slices", "sort", "strconv", "strings", "time", "unicode",
+			"unicode/utf8", "unique", "./internal/sys/ratelimit",
+		}),
 		reason: "the core is pure: the explorer and the simulator can drive the very code that runs in production only " +
 			"while it has no clock, goroutine, lock, socket, actor or generated type",
 		bites: sample{"internal/core/home/step.go", "github.com/ringfleet/ringfleet/messages/clientpb"},
 	},
 	{
+		in:     []string{"./internal/core/lease", "./internal/core/pace", "./internal/core/saved"},
+		only:   slices.Concat(pure, []string{"std", "!net/...", "!os/..."}),
+		reason: "many actors share these packages, so they may have locks, but they do no input or output either",
+		bites:  sample{"internal/core/lease/hold.go", "net/http"},
+	},
+	{
 		in:     []string{"./internal/core/call/record"},
-		only:   []string{"./invitation", "bytes", "cmp", "encoding/binary", "slices", "strings", "time"},
+		only:   slices.Concat(vocabulary, []string{"std"}),
 		reason: "a record must depend on nothing but the observations",
 		bites:  sample{"internal/core/call/record/fold.go", "github.com/ringfleet/ringfleet/internal/core/call/ticket"},
 	},
 	{
-		in: []string{"./internal/core/call"},
-		only: []string{
-			"./internal/core/call/record", "./internal/core/call/ticket", "./invitation", "./internal/core/facts", "./internal/core/home",
-			"./internal/core/pseudonym",
-			"cmp", "iter", "maps", "slices", "strings", "time",
-		},
-		reason: "the rules of calls must be pure, so that the simulator can run them",
-		bites:  sample{"internal/core/call/leg.go", "github.com/ringfleet/ringfleet/actors/homes"},
-	},
-	{
-		in:     []string{"./internal/core/call/side"},
-		only:   []string{"./invitation", "./internal/sys/ratelimit", "cmp", "maps", "slices", "time"},
-		reason: "a device's rules for calls are pure, too, and know the node by the messages of package invitation only",
-		bites:  sample{"internal/core/call/side/leg.go", "github.com/ringfleet/ringfleet/internal/core/call"},
-	},
-	{
-		in:    []string{"./internal/core/device"},
-		never: []string{"./internal/core/home", "./internal/core/facts", "./internal/core/session"},
-		reason: "a device and the server know each other by the messages of package invitation only: whatever a device " +
-			"learnt another way, a client in another language could not",
+		in:   []string{"./internal/core/device", "./internal/core/call/side"},
+		only: slices.Concat(vocabulary, []string{"std", "./internal/sys/ratelimit"}),
+		reason: "a device knows the node only by the messages of package protocol: whatever a device learnt another way, " +
+			"a client in another language could not",
 		bites: sample{"internal/core/device/local.go", "github.com/ringfleet/ringfleet/internal/core/session"},
 	},
 	{
-		in:    []string{"./internal/core/home", "./internal/core/facts"},
-		never: []string{"./internal/core/device"},
+		in:    []string{"./internal/core/home", "./internal/core/facts", "./internal/core/call"},
+		never: []string{"./internal/core/device", "./internal/core/call/side"},
 		reason: "the server's machines believe a device's words, not its insides; a client that is not ours " +
 			"must get the same treatment",
 		bites: sample{"internal/core/home/home.go", "github.com/ringfleet/ringfleet/internal/core/device"},
@@ -108,8 +106,8 @@ var rules = []rule{
 	{
 		in: []string{"./cluster/..."},
 		never: []string{
-			"./internal/core/session", "./internal/core/home", "./internal/core/device", "./actors/...", "./internal/gateway/...", "./client/...",
-			"./messages/clientpb", ".",
+			"./internal/core/session", "./internal/core/home", "./internal/core/device", "./actors/...",
+			"./internal/gateway/...", "./client/...", "./messages/clientpb", ".",
 		},
 		reason: "the cluster finds the owner of a shard and carries envelopes; of invitations it knows ids and shards, " +
 			"or it could not be tested and reasoned about alone",
@@ -136,21 +134,21 @@ var rules = []rule{
 	{
 		in: []string{"./events/..."},
 		only: []string{
-			"std", "./events/...", "./internal/sys/web/hook", "./internal/sys/files/textfile",
-			"./invitation",
-			"./internal/peer/replica/outcomes", "./internal/peer/replica", "./internal/core/saved", "./internal/core/strength",
-			"./internal/core/pseudonym",
-			"github.com/prometheus/client_golang/prometheus", "github.com/nats-io/nats.go/...",
+			"std", "./events", "./invitation", "./internal/sys/...", "github.com/nats-io/nats.go/...",
 		},
-		reason: "a receiver in Go links this package to verify what it gets; the node gives it what happens, and the " +
-			"cluster, through ports",
-		bites: sample{"internal/outbound/delivery/stream.go", "github.com/ringfleet/ringfleet/actors/homes"},
+		reason: "a receiver in Go links this package to verify what it gets, and must not link the node",
+		bites:  sample{"events/sink.go", "github.com/ringfleet/ringfleet/internal/outbound/delivery"},
+	},
+	{
+		in:     []string{"./internal/outbound/..."},
+		never:  []string{"./actors/...", "./internal/gateway/...", "./client/...", memberlist},
+		reason: "the node gives these packages what happens, and the cluster, through ports",
+		bites:  sample{"internal/outbound/delivery/stream.go", "github.com/ringfleet/ringfleet/actors/homes"},
 	},
 	{
 		in: []string{"./push", "./internal/outbound/push/..."},
 		only: []string{
-			"std", "./push", "./internal/outbound/push/...", "./invitation", "./internal/sys/files/textfile", "./internal/sys/files/redact",
-			"./internal/sys/files/keys", "./internal/sys/ipaddr",
+			"std", "./push", "./internal/outbound/push/...", "./invitation", "./internal/sys/...",
 			"github.com/golang-jwt/jwt/v5", "go.yaml.in/yaml/v3", "golang.org/x/oauth2/...",
 		},
 		reason: "a provider sends one push and returns a verdict; queues, actors and the database belong to the node",
@@ -158,10 +156,10 @@ var rules = []rule{
 	},
 	{
 		in: []string{"./client/..."},
-		only: []string{
-			"std", "others", "./client/...", "./invitation", "./internal/core/device", "./internal/core/call/side",
-			"./internal/wire", "./internal/wire/envelope", "./messages/clientpb", "./push",
-		},
+		only: slices.Concat(vocabulary, []string{
+			"std", "others", "./internal/core/device", "./internal/core/call/side", "./internal/sys/...",
+			"./internal/wire", "./internal/wire/envelope", "./internal/wire/clienthook", "./push",
+		}),
 		reason: "the SDK stands for every client: what it needs must be in the public protocol",
 		bites:  sample{"client/client.go", "github.com/ringfleet/ringfleet/internal/verify/sim"},
 	},
@@ -175,23 +173,18 @@ var rules = []rule{
 		in: []string{"./internal/wire", "./internal/wire/clientjson"},
 		only: []string{
 			"std", "google.golang.org/protobuf/...", "github.com/go-json-experiment/json/jsontext", "./invitation",
-			"./internal/wire/clientjson", "./messages/clientpb",
+			"./internal/core/protocol", "./internal/wire/clientjson", "./messages/clientpb",
 		},
 		reason: "the codec is shared by both ends and may not drag one end into the other",
 		bites:  sample{"internal/wire/codec.go", "github.com/ringfleet/ringfleet/internal/core/device"},
 	},
 	{
-		in: []string{"./loadtest/..."},
-		except: []string{
-			"loadtest/internal/generator/selfhost.go", "loadtest/internal/crowd/nodehost/node.go",
-			"loadtest/internal/crowd/nodehost/attach.go",
-			"loadtest/internal/chaos/owners.go", "internal/storage/sqlstore/unsent.go",
-		},
-		never: serverSide,
-		reason: "the load generator sees what a client sees, so it cannot cheat; only the files behind --self-host and " +
-			"crowd start a node, and the chaos run computes the users' owners only to deny excuses; it also opens the " +
-			"store, which keeps unsent events in the nodes' format",
-		bites: sample{"loadtest/internal/generator/run.go", "github.com/ringfleet/ringfleet"},
+		in: []string{"./loadtest/internal/generator"},
+		// This file is behind --self-host, which starts a node.
+		except: []string{"loadtest/internal/generator/selfhost.go"},
+		never:  serverSide,
+		reason: "the load generator sees what a client sees, so it cannot cheat",
+		bites:  sample{"loadtest/internal/generator/run.go", "github.com/ringfleet/ringfleet"},
 	},
 	{
 		in: []string{"./internal/verify/sim/...", "./internal/load/judge"},
@@ -224,24 +217,24 @@ var rules = []rule{
 		bites:  sample{"internal/api/apiserver/server.go", "github.com/ringfleet/ringfleet"},
 	},
 	{
-		in:     []string{"./internal/node/..."},
+		in:     []string{"./internal/node/...", "./internal/storage/...", "./internal/api/agent"},
 		except: []string{"./internal/node"},
-		never:  []string{"./internal/api/apiserver/...", "./internal/node"},
+		never:  []string{"./internal/api/apiserver", "./internal/node"},
 		reason: "the parts of a node register their handlers with package rpc, and know neither who serves the API nor " +
 			"who connects them",
 		bites: sample{"internal/node/donotdisturb/users.go", "github.com/ringfleet/ringfleet/internal/api/apiserver"},
 	},
 	{
-		in:     []string{"./internal/peer/rpc/..."},
-		never:  []string{"./internal/api/apiserver/...", "./internal/node/...", "./actors/...", "./internal/gateway/...", "./client/..."},
-		reason: "package rpc carries requests between nodes, and knows neither their senders nor their handlers",
-		bites:  sample{"internal/peer/rpc/nodes.go", "github.com/ringfleet/ringfleet/internal/node/users"},
+		in:     []string{"./internal/peer/..."},
+		never:  []string{"./actors/...", "./client/..."},
+		reason: "these packages carry messages between nodes, and know neither their senders nor their handlers",
+		bites:  sample{"internal/peer/rpc/nodes.go", "github.com/ringfleet/ringfleet/actors/homes"},
 	},
 	{
 		in: []string{"./..."},
 		except: []string{
 			"./store/sqlite", "./store/postgres", "./internal/command/nodecmd", "./cmd/node", "./cmd/ringfleet",
-			"./internal/verify/...", "./loadtest", "./examples/platform", "./examples/embed",
+			"./internal/verify/...", "./internal/load/backend", "./loadtest/...", "./examples/platform", "./examples/embed",
 		},
 		never:  []string{"modernc.org/...", "github.com/jackc/..."},
 		reason: "a program that embeds a node links a database driver only if it imports one itself",
@@ -250,7 +243,7 @@ var rules = []rule{
 	{
 		in: []string{"./..."},
 		except: []string{
-			"./relay", "./internal/command/relayprobe", "./internal/command/...", "./cmd/...", "./internal/verify/...", "./loadtest",
+			"./relay", "./internal/command/...", "./cmd/...", "./internal/verify/...",
 		},
 		never:  []string{"github.com/pion/..."},
 		reason: "a program that embeds a node links the TURN library only if it imports package relay",
@@ -259,36 +252,31 @@ var rules = []rule{
 	{
 		in: []string{"./..."},
 		except: []string{
-			"./internal/command/acme", "./internal/command/...", "./cmd/node", "./cmd/ringfleet", "./internal/verify/...",
-			"./loadtest",
+			"./internal/command/...", "./cmd/node", "./cmd/ringfleet", "./internal/verify/...",
 		},
 		never:  []string{"github.com/caddyserver/...", "go.uber.org/zap/..."},
 		reason: "a program that embeds a node links an ACME client only if it imports one itself",
 		bites:  sample{"tls.go", "github.com/caddyserver/certmagic"},
 	},
 	{
-		in: []string{"./examples/..."},
-		only: []string{
-			"std", "others", ".", "./client/...", "./events", "./gateway/auth", "./invitation", "./examples/...",
-			"./messages/apipb", "./ice", "./store", "./store/sqlite",
-		},
+		in:     []string{"./examples/..."},
+		only:   slices.Concat(promised, []string{"std", "others", "./examples/..."}),
 		reason: "an example shows an embedder what an embedder can import",
-		bites:  sample{"examples/embed/main.go", "github.com/ringfleet/ringfleet/internal/gateway"},
+		bites:  sample{"examples/embed/main.go", "github.com/ringfleet/ringfleet/cluster"},
 	},
 	{
 		in:     []string{".", "./cmd/..."},
-		never:  []string{"testing", "pgregory.net/rapid", "./loadtest/..."},
+		never:  []string{"testing", "pgregory.net/rapid", "./loadtest/...", "./internal/load/..."},
 		reason: "what runs in production links no test code",
 		bites:  sample{"node.go", "testing"},
 	},
 	{
 		in: []string{"./..."},
-		// The load generator has a command that injects faults, and the conformance suite is a test tool with a public
-		// command.
-		except: []string{"./internal/verify/...", "./loadtest", "./sdk/conformance"},
+		// The conformance suite is a test tool with a public command.
+		except: []string{"./internal/verify/...", "./sdk/conformance"},
 		never:  []string{"./internal/verify/..."},
 		reason: "internal/verify has the test rigs; the node, the commands and the SDKs ship without them",
-		bites:  sample{"cmd/node/main.go", "github.com/ringfleet/ringfleet/internal/load/fleet"},
+		bites:  sample{"cmd/node/main.go", "github.com/ringfleet/ringfleet/internal/verify/testnode"},
 	},
 }
 
@@ -297,6 +285,30 @@ func TestImportRules(t *testing.T) {
 	for _, r := range rules {
 		for _, breach := range r.breaches(files) {
 			t.Errorf("%s\n\tthe rule: %s", breach, r.reason)
+		}
+	}
+}
+
+// TestLayers: each folder of internal is a layer, and imports only the layers below it.
+func TestLayers(t *testing.T) {
+	layerOf := func(pkg string) (name string, isInternal bool) {
+		rest, isInternal := strings.CutPrefix(pkg, "./internal/")
+		name, _, _ = strings.Cut(rest, "/")
+		return name, isInternal
+	}
+	for _, f := range repository(t) {
+		own, isInternal := layerOf(f.pkg())
+		if !isInternal || f.test {
+			continue
+		}
+		if !slices.Contains(layers, own) {
+			t.Errorf("%s is in none of the layers %v", f.path, layers)
+			continue
+		}
+		for _, imported := range f.imported() {
+			if other, isInternal := layerOf(imported); isInternal && slices.Index(layers, other) > slices.Index(layers, own) {
+				t.Errorf("%s imports %s, but the layer %s is above %s", f.path, imported, other, own)
+			}
 		}
 	}
 }
@@ -420,8 +432,12 @@ func matches(pattern, path string) bool {
 	return path == pattern
 }
 
-// pure lists the packages that [TestPure] checks.
-var pure = []string{"./invitation/...", "./internal/core/call/...", "./cluster/placement", "./cluster/directory"}
+// pure lists the packages that have no clock, goroutine or lock.
+var pure = slices.Concat(vocabulary, []string{
+	"./internal/core/call/...", "./internal/core/device", "./internal/core/facts", "./internal/core/home",
+	"./internal/core/pseudonym", "./internal/core/session", "./internal/core/strength", "./cluster/placement",
+	"./cluster/directory",
+})
 
 // timeWords are the names in package time that do not read the clock.
 var timeWords = []string{

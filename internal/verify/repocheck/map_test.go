@@ -2,6 +2,7 @@ package repocheck
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -26,39 +27,15 @@ func TestMapHasEveryFolder(t *testing.T) {
 	}
 }
 
-// arrows matches a line of a flowchart, such as "a & b --> c --> d".
-var arrows = regexp.MustCompile(`(?m)^ +\S.* --> .*$`)
-
-// TestMapShowsRealImports: each arrow of the flowchart in CONTRIBUTING.md is an import.
-func TestMapShowsRealImports(t *testing.T) {
-	imports := map[[2]string]bool{}
-	for _, f := range repository(t) {
-		for _, imported := range f.imported() {
-			if !f.test {
-				imports[[2]string{f.pkg(), imported}] = true
-			}
-		}
+// TestMapShowsTheOrderOfLayers: the map lists the layers from the top down.
+func TestMapShowsTheOrderOfLayers(t *testing.T) {
+	var listed []string
+	for _, row := range layerRow.FindAllStringSubmatch(read(t, "CONTRIBUTING.md"), -1) {
+		listed = append(listed, row[1])
 	}
-	pkg := func(name string) string {
-		if name == "ringfleet" {
-			return "."
-		}
-		return "./" + name
-	}
-	lines := arrows.FindAllString(read(t, "CONTRIBUTING.md"), -1)
-	if len(lines) == 0 {
-		t.Fatal("CONTRIBUTING.md has no flowchart")
-	}
-	for _, line := range lines {
-		steps := strings.Split(strings.TrimSpace(line), " --> ")
-		for i := 1; i < len(steps); i++ {
-			for from := range strings.SplitSeq(steps[i-1], " & ") {
-				for to := range strings.SplitSeq(steps[i], " & ") {
-					if !imports[[2]string{pkg(from), pkg(to)}] {
-						t.Errorf("CONTRIBUTING.md says that %s imports %s, but it does not", from, to)
-					}
-				}
-			}
-		}
+	if slices.Reverse(listed); !slices.Equal(listed, layers) {
+		t.Errorf("from the bottom up the map has the layers %v, want %v", listed, layers)
 	}
 }
+
+var layerRow = regexp.MustCompile(`(?m)^\| \S+\(internal/(\w+)\) \|`)

@@ -27,7 +27,7 @@ type source struct {
 
 func dirOf(file string) string { return path.Dir(file) }
 
-// pkg returns the file's package in the notation of the import rules: "." or "./internal/gateway".
+// pkg returns the file's package in the notation of the import rules: "." or "./client".
 func (s source) pkg() string {
 	if dir := dirOf(s.path); dir != "." {
 		return "./" + dir
