@@ -1,5 +1,5 @@
 // Package crowd is the command `loadtest crowd`. It holds many calls on a cluster, measures new calls beside them, and
-// changes the cluster's members meanwhile. docs/operators/loadtest.md is its manual.
+// changes the cluster's members meanwhile. docs/contributors/verification.md is its manual.
 //
 // The command starts itself as child processes (member.go, role.go). By default each process has a node (package
 // nodehost) and the phones that use this node (package host). With --attached the phones have processes of their own,

@@ -153,7 +153,7 @@ func TestDevicesAreEmbeddedUnlessTheRunNeedsThemAttached(t *testing.T) {
 }
 
 func TestDocumentedCommands(t *testing.T) {
-	for _, file := range []string{"docs/operators/loadtest.md", "Makefile"} {
+	for _, file := range []string{"docs/contributors/verification.md", "Makefile"} {
 		text, err := os.ReadFile(filepath.Join("../../..", file))
 		if err != nil {
 			t.Fatal(err)
