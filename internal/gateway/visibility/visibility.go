@@ -4,6 +4,12 @@
 // Apps poll their contact lists, so these questions can outnumber the calls a thousandfold. A [Checker] keeps only a
 // fixed number of them at the back end, and users take turns. A question outlives its query, because a back end usually
 // keeps working on an abandoned request. Its answer is cached for the next query.
+//
+// In a simulation, 1,000 apps poll 50 contacts every 5 s, and the back end has four workers that need 50 ms for a
+// request. Each call rings within a second. After 40 s the apps know all 50,000 contacts if a question covers a whole
+// query, and at least 1,500 otherwise:
+//
+//	go test ./internal/node -run PresenceGivesWay -v
 package visibility
 
 import (

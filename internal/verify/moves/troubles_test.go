@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// This file has the excuses of the judge. Each of them is a limit in docs/guarantees.md or docs/operators/cluster.md.
+// This file has the excuses of the judge. Each of them is a limit in docs/guarantees.md or docs/races.md.
 
 const (
 	// recovery is the published time that the nodes need after a pause, or after long queues.
