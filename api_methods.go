@@ -100,7 +100,7 @@ func (a API) HangUp(
 }
 
 // SetCallLimit sets, changes or removes the time limit of a call. NOT_FOUND: no node has such a call of this user.
-// UNIMPLEMENTED: the user's node has an older version. Scope call.
+// Scope call.
 func (a API) SetCallLimit(
 	ctx context.Context, request *connect.Request[apipb.SetCallLimitRequest],
 ) (*connect.Response[apipb.SetCallLimitResponse], error) {

@@ -34,7 +34,7 @@ type nodeStatus struct {
 			Name      string `json:"name"`
 			Delivered int64  `json:"delivered"`
 		} `json:"sinks"`
-		Warnings []string `json:"warnings"` // nil if the node has not answered, or is of an older version
+		Warnings []string `json:"warnings"` // nil if the node has not answered
 	} `json:"status"`
 }
 
@@ -112,7 +112,7 @@ func awaitStore(
 		case now.failure != nil:
 			return "", now.failure
 		case len(now.unknown) > 0:
-			return "", warning("not checked on " + strings.Join(now.unknown, ", ") + ": no answer, or an older version")
+			return "", warning("not checked on " + strings.Join(now.unknown, ", ") + ": no answer")
 		case !now.hasStore:
 			return "the server has no store", nil
 		case now.starting:

@@ -26,7 +26,7 @@ type storedHistory struct {
 	err     error // set if the node keeps a history but could not read it
 }
 
-// storedHistory reads a user's history. The result is empty if the node keeps no history, or runs an earlier version.
+// storedHistory reads a user's history. The result is empty if the node keeps no history.
 func (c *apiClient) storedHistory(ctx context.Context, user string) storedHistory {
 	r, err := c.history.ListHistory(ctx, connect.NewRequest(&apipb.ListHistoryRequest{User: user, PageSize: historySize}))
 	switch code := connect.CodeOf(err); {

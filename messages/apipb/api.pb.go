@@ -4439,7 +4439,7 @@ type BusyState struct {
 	Device string `protobuf:"bytes,3,opt,name=device,proto3" json:"device,omitempty"`
 	// "call": the device is in a call. "setting": its app has said Busy. "do_not_disturb": the user's do-not-disturb, from
 	// SetUserBusy or from a device. Later versions may add values. The list may be incomplete or empty if the device's
-	// node is lost or has an older version.
+	// node is lost.
 	Causes []string `protobuf:"bytes,4,rep,name=causes,proto3" json:"causes,omitempty"`
 	// With "call": the ids of the calls, if they are known, as HangUp takes them. The time left is then renewed until the
 	// calls end.
@@ -5095,7 +5095,7 @@ type ListHistoryRequest struct {
 	// "acme:". Case matters, and there are no wildcards. side and unanswered then apply to these users. One request
 	// searches 10,000 calls, so a page can be short or empty although it has a next_page_token.
 	UserPrefix string `protobuf:"bytes,8,opt,name=user_prefix,json=userPrefix,proto3" json:"user_prefix,omitempty"`
-	// Only the invitation with this id or uuid. An older node ignores this filter.
+	// Only the invitation with this id or uuid.
 	InvitationId  string `protobuf:"bytes,9,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -5200,7 +5200,7 @@ type ListHistoryResponse struct {
 	Records []*HistoryRecord       `protobuf:"bytes,1,rep,name=records,proto3" json:"records,omitempty"`
 	// Empty: this is the last page.
 	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
-	// The user_prefix of the request. An older node ignores that filter and leaves this field empty.
+	// The user_prefix of the request.
 	UserPrefix    string `protobuf:"bytes,3,opt,name=user_prefix,json=userPrefix,proto3" json:"user_prefix,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -6100,7 +6100,7 @@ type Node struct {
 	Callers uint32 `protobuf:"varint,8,opt,name=callers,proto3" json:"callers,omitempty"`
 	Callees uint32 `protobuf:"varint,9,opt,name=callees,proto3" json:"callees,omitempty"`
 	// Sentences for people about a store that fails and about events that wait. Their wording may change. The list is
-	// empty for a token without the scope admin, and for a node of an older version.
+	// empty for a token without the scope admin.
 	Warnings      []string `protobuf:"bytes,10,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -2599,7 +2599,7 @@ type QueryMissed struct {
 	// Not 0; chosen by the device.
 	RequestId uint64 `protobuf:"varint,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// Only the calls that the person did not answer. It leaves out calls that any device of the user, or the API for the
-	// user, accepted or declined, and calls that were canceled with answered_elsewhere. Older nodes ignore it.
+	// user, accepted or declined, and calls that were canceled with answered_elsewhere.
 	ByUser bool `protobuf:"varint,2,opt,name=by_user,json=byUser,proto3" json:"by_user,omitempty"`
 	// If not 0, the node first marks the calls that ended up to this ended_time_ms as seen, for all devices of the user.
 	MarkSeenMs uint64 `protobuf:"varint,3,opt,name=mark_seen_ms,json=markSeenMs,proto3" json:"mark_seen_ms,omitempty"`
@@ -6951,8 +6951,7 @@ type Add struct {
 	Cancel bool `protobuf:"varint,9,opt,name=cancel,proto3" json:"cancel,omitempty"`
 	// The node ignores it, because every transfer returns to this device's user if nobody takes the call.
 	Returns bool `protobuf:"varint,10,opt,name=returns,proto3" json:"returns,omitempty"`
-	// With the key of a transfer: the user stops ringing, and the call returns to this device's user at once. Older nodes
-	// ignore it, and answer with the state of the ring.
+	// With the key of a transfer: the user stops ringing, and the call returns to this device's user at once.
 	TakeBack      bool `protobuf:"varint,11,opt,name=take_back,json=takeBack,proto3" json:"take_back,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -14,12 +14,11 @@
 package peerpb
 
 import (
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
-
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -2421,10 +2420,10 @@ type KnownDevice struct {
 	Conn      uint64 `protobuf:"varint,3,opt,name=conn,proto3" json:"conn,omitempty"`
 	Connected bool   `protobuf:"varint,4,opt,name=connected,proto3" json:"connected,omitempty"`
 	LoggedOut bool   `protobuf:"varint,5,opt,name=logged_out,json=loggedOut,proto3" json:"logged_out,omitempty"`
-	// The device's own Busy applies, and the ids of its calls that make the user busy. An older node sets neither.
+	// The device's own Busy applies, and the ids of its calls that make the user busy.
 	SaysBusy  bool     `protobuf:"varint,6,opt,name=says_busy,json=saysBusy,proto3" json:"says_busy,omitempty"`
 	BusyCalls [][]byte `protobuf:"bytes,7,rep,name=busy_calls,json=busyCalls,proto3" json:"busy_calls,omitempty"`
-	// The platform's session of the last connection, which may be empty. An older node does not set it.
+	// The platform's session of the last connection, which may be empty.
 	Session       *string `protobuf:"bytes,8,opt,name=session,proto3,oneof" json:"session,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

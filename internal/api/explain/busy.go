@@ -23,7 +23,7 @@ func busyFindings(user *apipb.User) (found []string) {
 		if !slices.ContainsFunc(user.GetDevices(), isConnected) {
 			text += " It is not connected. If it has crashed, EndDevice frees the user."
 		} else if len(b.GetCauses()) == 0 {
-			text += " The cause is unknown, because a node has an older version or the state has just changed."
+			text += " The cause is unknown, because a node does not answer or the state has just changed."
 		}
 		found = append(found, text)
 	}

@@ -680,7 +680,7 @@ func (UnimplementedCallServiceHandler) HangUp(context.Context, *connect.Request[
 // CallLimitServiceClient is a client for the ringfleet.api.v1.CallLimitService service.
 type CallLimitServiceClient interface {
 	// SetCallLimit sets, changes or removes the time limit of a call. NOT_FOUND: no node has such a call of this user.
-	// UNIMPLEMENTED: the user's node has an older version. Scope call.
+	// Scope call.
 	SetCallLimit(context.Context, *connect.Request[apipb.SetCallLimitRequest]) (*connect.Response[apipb.SetCallLimitResponse], error)
 }
 
@@ -718,7 +718,7 @@ func (c *callLimitServiceClient) SetCallLimit(ctx context.Context, req *connect.
 // CallLimitServiceHandler is an implementation of the ringfleet.api.v1.CallLimitService service.
 type CallLimitServiceHandler interface {
 	// SetCallLimit sets, changes or removes the time limit of a call. NOT_FOUND: no node has such a call of this user.
-	// UNIMPLEMENTED: the user's node has an older version. Scope call.
+	// Scope call.
 	SetCallLimit(context.Context, *connect.Request[apipb.SetCallLimitRequest]) (*connect.Response[apipb.SetCallLimitResponse], error)
 }
 

@@ -58,7 +58,7 @@ export interface FullApi {
   hangUp(request: HangUpRequest, options?: RequestOptions): Promise<HangUpResponse>;
   /**
    * SetCallLimit sets, changes or removes the time limit of a call. NOT_FOUND: no node has such a call of this user.
-   * UNIMPLEMENTED: the user's node has an older version. Scope call.
+   * Scope call.
    */
   setCallLimit(request: SetCallLimitRequest, options?: RequestOptions): Promise<SetCallLimitResponse>;
   /** ListMembers returns the users of a call, which may be a call of two. Scope read. */
@@ -870,7 +870,7 @@ export interface BusyState {
   /**
    * "call": the device is in a call. "setting": its app has said Busy. "doNotDisturb": the user's do-not-disturb, from
    * SetUserBusy or from a device. Later versions may add values. The list may be incomplete or empty if the device's
-   * node is lost or has an older version.
+   * node is lost.
    */
   causes?: string[];
   /**
@@ -1005,7 +1005,7 @@ export interface ListHistoryRequest {
    * searches 10,000 calls, so a page can be short or empty although it has a nextPageToken.
    */
   userPrefix?: string;
-  /** Only the invitation with this id or uuid. An older node ignores this filter. */
+  /** Only the invitation with this id or uuid. */
   invitationId?: string;
 }
 
@@ -1014,7 +1014,7 @@ export interface ListHistoryResponse {
   records?: HistoryRecord[];
   /** Empty: this is the last page. */
   nextPageToken?: string;
-  /** The userPrefix of the request. An older node ignores that filter and leaves this field empty. */
+  /** The userPrefix of the request. */
   userPrefix?: string;
 }
 
@@ -1153,7 +1153,7 @@ export interface Node {
   callees?: number;
   /**
    * Sentences for people about a store that fails and about events that wait. Their wording may change. The list is
-   * empty for a token without the scope admin, and for a node of an older version.
+   * empty for a token without the scope admin.
    */
   warnings?: string[];
 }
