@@ -2,9 +2,10 @@ package client
 
 import (
 	"context"
-	"github.com/ringfleet/ringfleet/internal/wire"
 	"slices"
 	"time"
+
+	"github.com/ringfleet/ringfleet/internal/wire"
 )
 
 // A dial to a machine that has vanished gets no answer at all. So after dialAnotherAfter the carrier starts another

@@ -219,7 +219,9 @@ func TestJetStreamCorrection(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	stream, err := delivery.New(delivery.Settings{Config: events.Config{Sinks: []events.SinkConfig{{Name: "nats", Sink: publisher}}}})
+	stream, err := delivery.New(
+		delivery.Settings{Config: events.Config{Sinks: []events.SinkConfig{{Name: "nats", Sink: publisher}}}},
+	)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,11 @@ import (
 func (s *Storage) Recent(
 	ctx context.Context, user invitation.User, token string,
 ) (page invitation.HistoryPage, hidden []invitation.ID, err error) {
-	records, next, err := s.page(ctx, sqlstore.Query{User: user, Limit: invitation.MaxPastCalls, WithoutDeleted: true}, token)
+	records, next, err := s.page(
+		ctx,
+		sqlstore.Query{User: user, Limit: invitation.MaxPastCalls, WithoutDeleted: true},
+		token,
+	)
 	page.Next = next
 	for _, r := range records {
 		if r.Merged || !ensurePeer(&r) {

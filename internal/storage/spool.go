@@ -36,7 +36,11 @@ func (s *Storage) openSpool() {
 		origin.Store = c.Store.Name()
 	}
 	s.spool = spool.Open(spool.Config{
-		Directory: c.SpoolDir, Origin: origin, Confirmed: c.Confirm, Limit: delivery.BacklogBounds(c.Events).Events, Logger: c.Logger,
+		Directory: c.SpoolDir,
+		Origin:    origin,
+		Confirmed: c.Confirm,
+		Limit:     delivery.BacklogBounds(c.Events).Events,
+		Logger:    c.Logger,
 	})
 }
 

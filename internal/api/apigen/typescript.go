@@ -17,7 +17,9 @@ func writeTypes(out *protogen.GeneratedFile, s *schema) {
 	out.P()
 	out.P(`import type { RequestOptions } from "./request.js";`)
 	out.P()
-	out.P("/** The procedures of the API, which `createApi` returns. Responses leave out fields that are zero or empty. */")
+	out.P(
+		"/** The procedures of the API, which `createApi` returns. Responses leave out fields that are zero or empty. */",
+	)
 	out.P("export interface FullApi {")
 	for _, method := range s.methods {
 		writeComment(out, "  ", s.text(method.Comments))

@@ -1,8 +1,9 @@
 package protocol
 
 import (
-	"github.com/ringfleet/ringfleet/invitation"
 	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // This file has the messages between a device and its node. The gateway and the client carry them over WebSockets as

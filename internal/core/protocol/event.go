@@ -1,8 +1,9 @@
 package protocol
 
 import (
-	"github.com/ringfleet/ringfleet/invitation"
 	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // Event is one step of an invitation's life, for the deployment's back end.

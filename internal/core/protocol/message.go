@@ -2,8 +2,9 @@ package protocol
 
 import (
 	"cmp"
-	"github.com/ringfleet/ringfleet/invitation"
 	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // Request is the kind of a [Call].

@@ -1,9 +1,10 @@
 package protocol
 
 import (
-	"github.com/ringfleet/ringfleet/invitation"
 	"iter"
 	"math/bits"
+
+	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // ShardSet is a set of shards. It is a value; the zero value is empty.

@@ -1,8 +1,9 @@
 package protocol
 
 import (
-	"github.com/ringfleet/ringfleet/invitation"
 	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // This file has the messages between a device and its node about calls. A call begins with an invitation, and continues

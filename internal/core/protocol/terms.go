@@ -45,7 +45,10 @@ func (t *Terms) Repeats(first *Terms) bool {
 func (t *Terms) Refusal() *invitation.Refusal {
 	switch {
 	case !t.Callee.Valid():
-		return &invitation.Refusal{Cause: invitation.CalleeID, Message: invitation.CalleeID.Row().When + ": " + t.Callee.Check().Error()}
+		return &invitation.Refusal{
+			Cause:   invitation.CalleeID,
+			Message: invitation.CalleeID.Row().When + ": " + t.Callee.Check().Error(),
+		}
 	case t.Callee == t.Caller:
 		return invitation.CalleeIsCaller.Refusal()
 	case !invitation.ValidText(t.Content, invitation.MaxContent):

@@ -1,9 +1,10 @@
 package protocol
 
 import (
+	"time"
+
 	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
-	"time"
 )
 
 // Stage says how far an invitation has progressed, as the server sees it.

@@ -22,7 +22,9 @@ func (n blackHole) Deliver(context.Context, []events.Encoded) error { return n.e
 
 // BenchmarkEmit measures what an event costs an actor.
 func BenchmarkEmit(b *testing.B) {
-	s, err := delivery.New(delivery.Settings{Config: events.Config{Sinks: []events.SinkConfig{{Name: "nowhere", Sink: blackHole{}}}}})
+	s, err := delivery.New(
+		delivery.Settings{Config: events.Config{Sinks: []events.SinkConfig{{Name: "nowhere", Sink: blackHole{}}}}},
+	)
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -48,7 +50,11 @@ func BenchmarkDead(b *testing.B) {
 			return m.HeapAlloc
 		}
 		before := heap()
-		s, err := delivery.New(delivery.Settings{Config: events.Config{Sinks: []events.SinkConfig{{Name: "dead", Sink: blackHole{errors.New("dead")}}}}})
+		s, err := delivery.New(
+			delivery.Settings{
+				Config: events.Config{Sinks: []events.SinkConfig{{Name: "dead", Sink: blackHole{errors.New("dead")}}}},
+			},
+		)
 		if err != nil {
 			b.Fatal(err)
 		}

@@ -76,7 +76,10 @@ func (f peersOf) send(own table, to string, batch []replica.Entry[*protocol.Unde
 func newFleet(t *testing.T, r *receiver, names ...string) *cluster {
 	f := &cluster{streams: map[string]*delivery.Stream{}, tables: map[string]table{}}
 	for _, name := range names {
-		s := streamWith(t, delivery.Settings{Peers: peersOf{f, name}, Config: events.Config{Sinks: []events.SinkConfig{r.sink("crm")}}})
+		s := streamWith(
+			t,
+			delivery.Settings{Peers: peersOf{f, name}, Config: events.Config{Sinks: []events.SinkConfig{r.sink("crm")}}},
+		)
 		f.mu.Lock()
 		f.streams[name] = s
 		f.mu.Unlock()

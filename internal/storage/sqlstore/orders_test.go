@@ -71,7 +71,10 @@ func testOrdersOfErasedUser(t *testing.T, d database) {
 	const user, device = "yvonne", "yvonne-phone"
 	alias, deviceAlias := pseudonym.User(user), pseudonym.Device(user, device)
 	put := func(version uint64, at time.Time) {
-		must(t, s.PutOrders(ctx, []sqlstore.Order{{User: user, Device: device, LoggedOut: true, Text: "yvonne left", At: at}}))
+		must(
+			t,
+			s.PutOrders(ctx, []sqlstore.Order{{User: user, Device: device, LoggedOut: true, Text: "yvonne left", At: at}}),
+		)
 		must(t, s.PutCallLimits(ctx, []sqlstore.CallLimit{{User: user, ID: sampleLimit.ID, Version: version, At: at}}))
 		must(t, s.PutLogouts(ctx, []sqlstore.Logout{{User: user, Device: device, Through: version, At: at}}))
 	}

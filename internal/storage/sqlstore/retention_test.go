@@ -10,7 +10,13 @@ import (
 
 const day = 24 * time.Hour
 
-func request(t *testing.T, s *sqlstore.Store, now time.Time, cluster string, retention time.Duration) sqlstore.Retention {
+func request(
+	t *testing.T,
+	s *sqlstore.Store,
+	now time.Time,
+	cluster string,
+	retention time.Duration,
+) sqlstore.Retention {
 	t.Helper()
 	r, err := s.RequestRetention(t.Context(), now, sqlstore.RetentionRequest{Cluster: cluster, Retention: retention})
 	must(t, err)
@@ -44,7 +50,11 @@ func testRetention(t *testing.T, d database) {
 			t.Errorf("%s: got %+v, want to keep %v", step.what, r, step.keep)
 		}
 	}
-	r, err := s.RequestRetention(t.Context(), now, sqlstore.RetentionRequest{Cluster: "new", Retention: day, Confirmed: true})
+	r, err := s.RequestRetention(
+		t.Context(),
+		now,
+		sqlstore.RetentionRequest{Cluster: "new", Retention: day, Confirmed: true},
+	)
 	must(t, err)
 	same(t, "confirmed", r, sqlstore.Retention{Cluster: "new", Keep: day})
 	_, err = s.RequestRetention(t.Context(), now, sqlstore.RetentionRequest{Cluster: "new", Confirmed: true})

@@ -44,7 +44,11 @@ var leaseRules = []leaseRule{
 			300s zoe holds`,
 		result: func(c *judge.Chronicle) string { return c.Rings[1].Result },
 		want:   "undelivered",
-		edit:   edits.Edit{File: root + "internal/core/lease/hold.go", Old: `return h.current.at`, New: `return t.config.Now()`},
+		edit: edits.Edit{
+			File: root + "internal/core/lease/hold.go",
+			Old:  `return h.current.at`,
+			New:  `return t.config.Now()`,
+		},
 	},
 	{
 		name: "a home says when it stops",
