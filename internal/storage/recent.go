@@ -12,11 +12,8 @@ import (
 func (s *Storage) Recent(
 	ctx context.Context, user invitation.User, token string,
 ) (page invitation.HistoryPage, hidden []invitation.ID, err error) {
-	records, next, err := s.page(
-		ctx,
-		sqlstore.Query{User: user, Limit: invitation.MaxPastCalls, WithoutDeleted: true},
-		token,
-	)
+	query := sqlstore.Query{User: user, Limit: invitation.MaxPastCalls, WithoutDeleted: true}
+	records, next, err := s.page(ctx, query, token)
 	page.Next = next
 	for _, r := range records {
 		if r.Merged || !ensurePeer(&r) {

@@ -247,15 +247,8 @@ func TestStoreOutlastsAllNodes(t *testing.T) {
 	nodes[1].awaitBusy("bob dave")
 	nodes[2].awaitMissed("tablet", "alice ANSWERED_ELSEWHERE, carol CALLER_CANCELED, dave CALLER_CANCELED")
 
-	must(
-		t,
-		testdb.SQL(
-			s,
-		).PutRegistration(
-			t.Context(),
-			push.Registration{App: "a", Token: "t", User: "dave", Registered: time.Now()},
-		),
-	)
+	phone := push.Registration{App: "a", Token: "t", User: "dave", Registered: time.Now()}
+	must(t, testdb.SQL(s).PutRegistration(t.Context(), phone))
 	erased, err := nodes[0].history.EraseUser(t.Context(), connect.NewRequest(&apipb.EraseUserRequest{User: "dave"}))
 	must(t, err)
 	if erased.Msg.GetRecords() != 1 || erased.Msg.GetRegistrations() != 1 {
@@ -439,25 +432,13 @@ func TestTheAPINamesTheDatabaseOfAnotherDeployment(t *testing.T) {
 func TestEraseWithOwnPushStore(t *testing.T) {
 	t.Parallel()
 	own := testdb.SQLite(t)
-	must(
-		t,
-		testdb.SQL(
-			own,
-		).PutRegistration(
-			t.Context(),
-			push.Registration{App: "a", Token: "t", User: "bob", Registered: time.Now()},
-		),
-	)
+	phone := push.Registration{App: "a", Token: "t", User: "bob", Registered: time.Now()}
+	must(t, testdb.SQL(own).PutRegistration(t.Context(), phone))
 	n := start(t, ringfleet.Config{API: &ringfleet.APIConfig{}, Push: push.Config{Store: testdb.SQL(own)}})
 	erased, err := n.history.EraseUser(t.Context(), connect.NewRequest(&apipb.EraseUserRequest{User: "bob"}))
 	must(t, err)
-	if left, err := testdb.SQL(
-		own,
-	).Registrations(
-		t.Context(),
-		"bob",
-	); err != nil || len(left) > 0 ||
-		erased.Msg.Registrations != 1 {
+	left, err := testdb.SQL(own).Registrations(t.Context(), "bob")
+	if err != nil || len(left) > 0 || erased.Msg.Registrations != 1 {
 		t.Errorf("erased %v, and left %v: %v", erased.Msg, left, err)
 	}
 }

@@ -110,10 +110,8 @@ func fillSample(t *testing.T, s *sqlstore.Store) {
 	must(t, s.PutRegistration(ctx, sampleInSession))
 	must(t, s.PutDoNotDisturb(ctx, []sqlstore.DoNotDisturb{sampleOn, sampleOff}))
 	must(t, s.MarkSeen(ctx, "erin", sampleNamed.Ended))
-	must(
-		t,
-		s.MarkDeleted(ctx, "bob", []sqlstore.Position{sampleRecords[0].Position()}, sampleTime(100)),
-	) // from format 9 on
+	deleted := []sqlstore.Position{sampleRecords[0].Position()}
+	must(t, s.MarkDeleted(ctx, "bob", deleted, sampleTime(100))) // from format 9 on
 	must(t, s.PutOrders(ctx, []sqlstore.Order{sampleOrder}))
 	must(t, s.PutCallLimits(ctx, []sqlstore.CallLimit{sampleLimit}))
 	must(t, s.PutLogouts(ctx, []sqlstore.Logout{sampleLogout}))

@@ -231,14 +231,8 @@ func TestANewStoreHasAHistoryAndAnOwner(t *testing.T) {
 				t.Errorf("%s: got %q", name, refusal)
 			}
 		}
-		if records, err := testdb.SQL(
-			testdb.Open(t, path),
-		).History(
-			t.Context(),
-			sqlstore.Query{Limit: 9},
-		); len(
-			records,
-		) != 2 {
+		records, err := testdb.SQL(testdb.Open(t, path)).History(t.Context(), sqlstore.Query{Limit: 9})
+		if len(records) != 2 {
 			t.Errorf("the history has %d of production's 2 calls: %v", len(records), err)
 		}
 	})

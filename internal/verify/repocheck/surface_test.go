@@ -47,10 +47,8 @@ func TestPromisedSurface(t *testing.T) {
 // TestPromisedSurfaceBites takes a package off the list, and expects the way to it through a field, a method and a
 // function's parameter.
 func TestPromisedSurfaceBites(t *testing.T) {
-	others := slices.DeleteFunc(
-		slices.Concat(promised, promisedLibraries),
-		func(p string) bool { return p == "./invitation" },
-	)
+	others := slices.Concat(promised, promisedLibraries)
+	others = slices.DeleteFunc(others, func(p string) bool { return p == "./invitation" })
 	found := strings.Join(leaks(loadPromised(t)[0], others), "\n")
 	for _, way := range []string{"Config.Timers", "Config.MayInvite", "Node.EndSession"} {
 		if !strings.Contains(found, "ringfleet."+way+" leads to") {
