@@ -134,7 +134,7 @@ export const offer = (invitationId: string, caller = "bob", remainingMs = 60_000
   remote: { invitationId, state: "REMOTE_INVITATION_STATE_INVITATION_RECEIVED", caller, remainingMs },
 });
 
-/** The Welcome of a node that knows media and joins. */
+/** The limits of calls in a Welcome. */
 export const lasting = { callGraceMs: 60_000, maxAbsenceMs: 1_800_000, maxMessageBytes: 32_768 };
 
 /** A call of alice on another device. */

@@ -73,14 +73,10 @@ export function newAdds(host: AddsHost) {
 
   const invitationsTo = (user: string) => Array.from(invitations).filter(({ peer }) => peer === user);
 
-  const needGroups = (method: string) => {
+  const needGroups = () => {
     if (session.hasGroups()) return;
-    throw new RingfleetError(
-      "FORBIDDEN",
-      `${method} needs the client's option groups`,
-      undefined,
-      "GROUPS_UNSUPPORTED",
-    );
+    const message = "a group call needs the client's option groups";
+    throw new RingfleetError("FORBIDDEN", message, undefined, "GROUPS_UNSUPPORTED");
   };
 
   const ring = async (call: Call, user: string, options: AddOptions, transfer?: true): Promise<Outcome> => {
@@ -128,7 +124,7 @@ export function newAdds(host: AddsHost) {
     async add(call: Call, user: string, options: AddOptions = {}): Promise<CallOutcome> {
       warnOfUnknownOptions("add", options, [...ringOptions, "consulted"]);
       needActive(call, "add");
-      needGroups("add");
+      needGroups();
       const result = await ring(call, user, options);
       if (result.outcome === "accepted") await arrival(call, user);
       if (result.outcome !== "failed") return result;
@@ -140,7 +136,7 @@ export function newAdds(host: AddsHost) {
     async transfer(call: Call, user: string, options: TransferOptions = {}): Promise<void> {
       warnOfUnknownOptions("transfer", options, ringOptions);
       needActive(call, "transfer");
-      needGroups("transfer");
+      needGroups();
       const result = await ring(call, user, options, true);
       if (result.outcome === "failed") throw errorOf(result);
       if (result.outcome === "accepted") {
