@@ -26,7 +26,7 @@ func (r rejecting) Deliver(_ context.Context, batch []events.Encoded) error {
 }
 
 func fleetWith(t *testing.T, sink events.Sink) *cluster {
-	f := &cluster{streams: map[string]*delivery.Stream{}}
+	f := &cluster{streams: map[string]*delivery.Stream{}, tables: map[string]table{}}
 	for _, name := range []string{"a", "b"} {
 		f.streams[name] = streamWith(t, delivery.Settings{Peers: peersOf{f, name}, Config: events.Config{
 			Sinks: []events.SinkConfig{{Name: "crm", Sink: sink}},
