@@ -49,7 +49,7 @@ func (f peersOf) Replicate(own table) func(string, []replica.Entry[*protocol.Und
 	f.fleet.mu.Lock()
 	defer f.fleet.mu.Unlock()
 	f.fleet.tables[f.name] = own
-	return func(to string, batch []replica.Entry[*protocol.Undelivered]) { go f.send(own, to, batch) }
+	return func(to string, batch []replica.Entry[*protocol.Undelivered]) { f.send(own, to, batch) }
 }
 
 // send carries a batch to a node, and its acknowledgements back.
