@@ -258,7 +258,7 @@ func TestAQueueForPlacesAllowsNoCall(t *testing.T) {
 
 // TestPlacesOverHTTP gives the manual's answer, and malformed ones, to a node.
 func TestPlacesOverHTTP(t *testing.T) {
-	manual, err := os.ReadFile("docs/backends/limits.md")
+	manual, err := os.ReadFile("../../../docs/backends/limits.md")
 	must(t, err)
 	answering := func(answer string) (config ringfleet.Config) {
 		backend, err := permission.New(permission.Config{

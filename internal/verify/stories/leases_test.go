@@ -30,7 +30,7 @@ var leaseRules = []leaseRule{
 			300s zoe holds`,
 		result: func(c *judge.Chronicle) string { return secondsOfMs(c.Kept("call_ended", c.Calls()[0])[0].TalkMs) },
 		want:   "122 s", // until her last pong
-		edit:   edits.Edit{File: root + "internal/gateway/timeouts.go", Old: `ok && silent`, New: `ok && false`},
+		edit:   edits.Edit{File: root + "internal/gateway/timeouts.go", Old: `if silent {`, New: `if silent && false {`},
 	},
 	{
 		name: "a dead node loses its lease",
