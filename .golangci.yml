@@ -185,7 +185,7 @@ linters:
         source: "\\.(Close|Shutdown|Stop)\\("
       # A command that cannot write to its terminal has nowhere to report that error.
       - linters: [errcheck]
-        path: ^(cmd|internal/command/nodecmd|loadtest|examples)/
+        path: ^(cmd|internal/command/nodecmd|internal/load|loadtest|examples)/
         text: "`fmt\\.Fprint"
       # An error from closing a connection, a body or a read-only file is of no use.
       - linters: [errcheck]

@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"log"
 	"net"
 	"net/http"
 	"os"
@@ -144,15 +143,19 @@ func serve(ctx context.Context, listener net.Listener, api *ringfleet.APIConfig)
 	return errors.Join(err, node.Shutdown(ctx), server.Shutdown(ctx)) // the node first
 }
 
-func main() {
+func run() error {
 	listener, err := net.Listen("tcp", "127.0.0.1:8080")
 	if err != nil {
-		log.Fatal(err)
+		return err
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err = serve(ctx, listener, &ringfleet.APIConfig{Address: "127.0.0.1:9190", TokensFile: "api-tokens"})
-	stop()
-	if err != nil {
-		log.Fatal(err)
+	defer stop()
+	return serve(ctx, listener, &ringfleet.APIConfig{Address: "127.0.0.1:9190", TokensFile: "api-tokens"})
+}
+
+func main() {
+	if err := run(); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
 	}
 }

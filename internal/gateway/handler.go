@@ -43,7 +43,7 @@ var (
 	}
 	refusedOrigin = upgradeRefusal{
 		"origin", http.StatusForbidden,
-		"pages of this origin may not connect to this host; the node's setting for origins lists those that may",
+		"pages of this origin may not connect to this host; --origins (Config.Origins) lists those that may",
 	}
 	refusedPath     = upgradeRefusal{"path", http.StatusNotFound, "clients connect to " + Path}
 	refusedDraining = upgradeRefusal{

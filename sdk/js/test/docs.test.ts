@@ -401,11 +401,11 @@ test("the error for a page of another origin names the setting", async () => {
   await assert.rejects(stranger.client.login(), {
     name: "RingfleetError",
     code: "ORIGIN_REFUSED",
-    message: /setting for origins/,
+    message: /--origins/,
   });
   await assert.rejects(createInstance(node.url, { WebSocket: Page }).login({ uid: "stranger" }), {
     code: 1,
-    message: /setting for origins/,
+    message: /--origins/,
   });
 });
 
