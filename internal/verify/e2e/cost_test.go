@@ -95,7 +95,7 @@ func TestAWholeCallsAllocations(t *testing.T) {
 }
 
 // renewsLeases matches the functions that allocate as time passes, with or without calls.
-var renewsLeases = regexp.MustCompile(`^internal/(lease\.|wire/peerwire\.(parseLease|leaseMessage))`)
+var renewsLeases = regexp.MustCompile(`^internal/(core/lease\.|peer/peerwire\.(parseLease|leaseMessage))`)
 
 // callingPair is two clients that call each other as the SDKs' connect does, in JSON.
 type callingPair struct {
@@ -273,7 +273,7 @@ func allocatorInNode(stack [32]uintptr) (name string) {
 			continue
 		}
 		name = cmp.Or(name, function)
-		for _, part := range []string{"gateway", "actors", "cluster", "internal/node"} { // no client imports these
+		for _, part := range []string{"internal/gateway", "actors", "cluster", "internal/node"} { // no client imports these
 			if strings.HasPrefix(function, part) {
 				return name
 			}
