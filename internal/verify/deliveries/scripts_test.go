@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
@@ -134,6 +135,7 @@ func TestAReceiverThatDiesDuringTheBacklogGetsFewRequests(t *testing.T) {
 		node := w.restart(w.nodes()[0], false, noSlip)
 		w.setOutage(accepts)
 		time.Sleep(3 * time.Second)
+		synctest.Wait() // for the requests that begin at this very moment
 		requestsIn := func(d time.Duration) (n int) {
 			w.receiver.set(func() { node.requests = nil })
 			time.Sleep(d)
