@@ -28,6 +28,18 @@
 - changelog: [Ringfleet-Warning]
   lost: [.responses.200.headers, .components.headers]
 
+- changelog: [cluster.handoffs]
+  lost: [.cluster.handoffs, .cluster.shards.awaited, .queues.kept]
+
+- changelog: [ringfleet_events_disabled]
+  lost: [ringfleet_events_disabled]
+
+- changelog: [ringfleet_gateway_ends_total]
+  lost: [ringfleet_gateway_ends_total]
+
+- changelog: [ringfleet_gateway_batches_total]
+  lost: [ringfleet_gateway_batches_total]
+
 # The remaining steps are for the nodes and the back end of the conformance suite. Its SDKs stay as they are.
 
 - changelog: [device-policy single]
