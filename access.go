@@ -42,7 +42,7 @@ func (c Config) checkClusterAccess() error {
 		// Production needs keys even on loopback, because a development node could join and call as any user.
 		m.want(!c.isProduction() && !isExposed(cluster.GossipAddress),
 			"{Cluster.GossipAddress} %q has no keys, so anyone who reaches it can join: give all nodes the same "+
-				"{Cluster.GossipKeys} (a key: openssl rand -base64 32), or, on a network of their own, set {Cluster.Insecure}",
+				"{Cluster.GossipKeys} with 32 random bytes, or, on a network of their own, set {Cluster.Insecure}",
 			cluster.GossipAddress)
 	}
 	if cluster.tuned.Link == nil && cluster.TLS == nil {

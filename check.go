@@ -89,6 +89,19 @@ func (c Config) checkTimers() error {
 		m.want(t.value >= invitation.MinTimer && t.value <= invitation.MaxTimer,
 			"{"+t.name+"} is %v: want %v to %v", t.value, invitation.MinTimer, invitation.MaxTimer)
 	}
+	for _, t := range []struct {
+		name  string
+		value time.Duration
+	}{
+		{"HookTimeout", c.HookTimeout},
+		{"LoginTimeout", c.LoginTimeout},
+		{"PingInterval", c.PingInterval},
+		{"IdleTimeout", c.IdleTimeout},
+		{"MaxQueueDelay", c.MaxQueueDelay},
+	} {
+		lacksUnit := t.value > 0 && t.value < 100*time.Microsecond
+		m.want(!lacksUnit, "{"+t.name+"} is %v, which looks like a number without a unit", t.value)
+	}
 	if d := c.NoMediaTimeout; d != Off {
 		m.want(d >= time.Second && d <= 24*time.Hour, "{NoMediaTimeout} is %v: want 1s to 24h, or {Off} for none", d)
 	}

@@ -211,9 +211,6 @@ type Config struct {
 	// PresenceRate limits a user's queries per second for presence, missed calls and do-not-disturb, with a burst of ten
 	// times that. The default is 2. With [Off] nobody can query presence, and the other queries have the default rate.
 	PresenceRate int
-	// PresenceQuestions limits the concurrent calls of MayInvite, Decide or MaySee for presence queries, so that calls do
-	// not wait behind them. Each node of a cluster gets an equal share, from 2 to 128. The default is 16.
-	PresenceQuestions int
 	// LoginTimeout is how long a new connection has for its login. The default is 10 s.
 	LoginTimeout time.Duration
 	// PingInterval is the time between pings, which keep connections open through proxies. IdleTimeout is the silence

@@ -67,7 +67,6 @@ func (c *Config) setConnectionDefaults() {
 	c.LoginRate = cmp.Or(c.LoginRate, usual.LoginRate)
 	c.LoginRatePerUser = cmp.Or(c.LoginRatePerUser, defaultLoginRatePerUser)
 	c.PresenceRate = cmp.Or(c.PresenceRate, usual.PresenceRate)
-	c.PresenceQuestions = cmp.Or(c.PresenceQuestions, usual.PresenceQuestions)
 	c.LoginTimeout = cmp.Or(c.LoginTimeout, usual.LoginTimeout)
 	c.PingInterval = cmp.Or(c.PingInterval, usual.PingInterval)
 	c.IdleTimeout = cmp.Or(c.IdleTimeout, usual.IdleTimeout)

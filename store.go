@@ -36,7 +36,7 @@ func (c Config) checkStore() error {
 	}
 	// The directory of an SQLite file is checked at the start, because systemd may create it only then.
 	if c.SpoolDir != "" && c.SpoolDir != filepath.Dir(c.storeFile()) {
-		m.want(isDirectory(c.SpoolDir), "{SpoolDir}: the directory %s does not exist", c.SpoolDir)
+		m.want(isDirectory(c.SpoolDir), "{SpoolDir}: %s does not exist, or is no directory", c.SpoolDir)
 	}
 	return errors.Join(m...)
 }

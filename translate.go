@@ -37,7 +37,7 @@ func (c Config) gateway() gateway.Config {
 		AllowUndecided: c.AllowUndecided, PeerMessages: c.PeerMessages, Origins: c.Origins,
 		MaxConnections: c.MaxConnections, MaxPerAddress: c.MaxConnectionsPerAddress,
 		LoginRate: c.LoginRate, LoginRatePerAddress: c.LoginRatePerAddress, LoginRatePerUser: max(c.LoginRatePerUser, 0),
-		PresenceRate: c.PresenceRate, PresenceQuestions: c.PresenceQuestions, MaxDelay: c.MaxQueueDelay,
+		PresenceRate: c.PresenceRate, MaxDelay: c.MaxQueueDelay,
 		LoginTimeout: c.LoginTimeout, PingInterval: c.PingInterval, IdleTimeout: c.IdleTimeout,
 	}
 	g.FitTo(c.UserLimits)

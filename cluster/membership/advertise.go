@@ -2,12 +2,13 @@ package membership
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"net/netip"
 	"regexp"
 	"slices"
+
+	"github.com/ringfleet/ringfleet/internal/sys/setting"
 )
 
 // machine has the information from which an address is chosen.
@@ -122,9 +123,8 @@ func rank(wildcard, ip netip.Addr) int {
 }
 
 // errNoAddress is the error of a node that listens on every interface of a machine without a usable address.
-var errNoAddress = errors.New("membership: this machine has no address that others could reach: set the " +
-	"advertised address " +
-	"(gossip-advertise), or listen on one address")
+var errNoAddress = setting.Errorf("membership", "this machine has no address that others could reach: "+
+	"set {Cluster.GossipAdvertise}, or let {Cluster.GossipAddress} have one address")
 
 // findAdvertised returns the IP to advertise for a node that listens on every interface, otherwise "".
 func (c *Config) findAdvertised(ctx context.Context) (string, error) {

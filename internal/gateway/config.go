@@ -82,7 +82,7 @@ type Config struct {
 	// UNAVAILABLE, unless AllowUndecided is set.
 	//
 	// Without MaySee it is also called for each user of a presence query, because a caller may only see the presence of
-	// users that it may invite. Then ctx is done after 30 s, and PresenceQuestions bounds the concurrent calls.
+	// users that it may invite. Then ctx is done after 30 s, and fewer calls run at once the slower they return.
 	MayInvite func(ctx context.Context, caller, callee invitation.User) (bool, error)
 	// Decide replaces MayInvite, and all that is said about MayInvite applies to it. It also learns what the question
 	// is about, and can give a call a time limit.
@@ -220,10 +220,8 @@ type Config struct {
 	// do-not-disturb; the burst is ten seconds' worth. The default is 2. If it is negative, clients cannot query presence,
 	// and the other queries have the default rate.
 	PresenceRate int
-	// PresenceQuestions bounds the concurrent calls of the hooks for presence queries, on all nodes together; default 16.
-	PresenceQuestions int
-	FrameRate         int // frames per second of one WebSocket connection; default 100
-	FrameBurst        int // frames at once; default 3,000
+	FrameRate    int // frames per second of one WebSocket connection; default 100
+	FrameBurst   int // frames at once; default 3,000
 	// LocalRate bounds the requests per second of one in-process connection; the burst is two seconds' worth. The default
 	// is no bound, because the program is trusted.
 	LocalRate int
@@ -295,7 +293,6 @@ func (c Config) WithDefaults() Config {
 	def(&c.MaxLocal, 4_000_000)
 	def(&c.LoginRate, 5_000)
 	def(&c.PresenceRate, defaultPresenceRate)
-	def(&c.PresenceQuestions, 16)
 	def(&c.FrameRate, 100)
 	def(&c.FrameBurst, 3_000)
 	def(&c.MaxDelay, 100*time.Millisecond)
@@ -371,7 +368,6 @@ func (c Config) Check() error {
 		{"MaxPending", c.MaxPending},
 		{"MaxLocal", c.MaxLocal},
 		{"LoginRate", c.LoginRate},
-		{"PresenceQuestions", c.PresenceQuestions},
 		{"FrameRate", c.FrameRate},
 		{"FrameBurst", c.FrameBurst},
 		{"DrainRate", c.DrainRate},

@@ -111,8 +111,7 @@ func (g *Gateway) newVisibility() *visibility.Checker {
 		return v, err
 	}
 	return visibility.New(visibility.Config{
-		Ask: ask, PerQuestion: perQuestion, Patience: min(g.config.HookTimeout, hookPatience),
-		Questions: g.config.PresenceQuestions, Nodes: g.backend.Nodes,
+		Ask: ask, PerQuestion: perQuestion, Patience: min(g.config.HookTimeout, hookPatience), Nodes: g.backend.Nodes,
 	})
 }
 

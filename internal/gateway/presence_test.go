@@ -191,8 +191,8 @@ func contacts() []invitation.User {
 	return users
 }
 
-// TestPresenceWithASlowBackEnd: with a pool that suits a slow back end with many workers, a full query is answered
-// completely. A back end that hangs does not delay a query for long.
+// TestPresenceWithASlowBackEnd: once the node has seen that a slow back end has enough workers, a full query is
+// answered completely. A back end that hangs does not delay a query for long.
 func TestPresenceWithASlowBackEnd(t *testing.T) {
 	for delay, want := range map[time.Duration]struct {
 		online int
@@ -203,11 +203,12 @@ func TestPresenceWithASlowBackEnd(t *testing.T) {
 		900 * time.Millisecond: {160, 5 * time.Second},
 		time.Hour:              {0, time.Second},
 	} {
-		bubble(t, func(c *gateway.Config) {
-			slowBackEnd(delay)(c)
-			c.PresenceQuestions = 64
-		}, func(w *world) {
+		bubble(t, slowBackEnd(delay), func(w *world) {
 			c := w.online("alice")
+			for id := range uint64(10) {
+				c.presence(id+2, contacts()...)
+				time.Sleep(time.Second)
+			}
 			start, online := time.Now(), 0
 			p := c.presence(1, contacts()...)
 			for _, presence := range p.Users {

@@ -44,8 +44,6 @@ func (s *limitSettings) register(f *flag.FlagSet, n *ringfleet.Config) {
 	f.IntVar(&s.presenceRate, "presence-rate", d.PresenceRate,
 		"presence, missed-call and do-not-disturb requests per second of one user, with a burst of ten times that; 0: no "+
 			"presence queries")
-	f.IntVar(&n.PresenceQuestions, "presence-questions", d.PresenceQuestions,
-		"concurrent questions about presence to the back end, of all nodes together; 0: the default")
 	f.DurationVar(&n.MaxQueueDelay, "max-queue-delay", d.MaxQueueDelay,
 		"queueing delay above which new sends are rejected with UNAVAILABLE; 0: the default; negative: no limit")
 	f.DurationVar(&n.LoginTimeout, "login-timeout", d.LoginTimeout, "time for a new connection to log in; 0: the default")

@@ -23,7 +23,7 @@ var topics = []struct{ title, patterns string }{
 	{"The API, the history and events", "api-* history-* deployment-* spool-dir webhook* nats-* events-*"},
 	{"The cluster", "name nodes zone join* cluster-* gossip-* peer-* client-advertise balance insecure-cluster"},
 	{"Monitoring", "admin-* insecure-admin pages log-* trace-*"},
-	{"Limits", "max-* send-* pair-rate login-* presence-rate presence-questions ping-interval idle-timeout"},
+	{"Limits", "max-* send-* pair-rate login-* presence-rate ping-interval idle-timeout"},
 	{"Starting and stopping", "check shutdown-timeout wall-clock-offset"},
 }
 

@@ -1,13 +1,42 @@
 // Package visibility asks a back end whose presence a user may see, without delaying the back end's answers about
 // calls.
 //
-// Apps poll their contact lists, so these questions can outnumber the calls a thousandfold. A [Checker] keeps only a
-// fixed number of them at the back end, and users take turns. A question outlives its query, because a back end usually
-// keeps working on an abandoned request. Its answer is cached for the next query.
+// Apps poll their contact lists, so these questions can outnumber the calls a thousandfold. A [Checker] keeps only as
+// many of them at the back end as it answers without a long queue, and users take turns. A question outlives its query,
+// because a back end usually keeps working on an abandoned request. Its answer is cached for the next query.
 //
-// In a simulation, 1,000 apps poll 50 contacts every 5 s, and the back end has four workers that need 50 ms for a
-// request. Each call rings within a second. After 40 s the apps know all 50,000 contacts if a question covers a whole
-// query, and at least 1,500 otherwise:
+// # Why the number is not fixed
+//
+// No fixed number suits all back ends. If a back end rejects the requests that find its four workers busy, 16 open
+// questions make it reject nine of ten calls (TestSheddingBackEndKeepsRoomForCalls). Yet a back end with many workers
+// needs more than 16, or a query for 200 contacts runs out of time.
+//
+// # The window
+//
+// A node sends as many questions at once as the back end answers within 250 ms, and at most 128. A back end that is
+// slower without a queue gets 100 ms more than its usual latency. Both limits apply to the mean of many answers. The
+// number starts at 2. Nodes that share a back end slow down together, and after a quiet time each begins with only its
+// share of that number. Each node may always begin with two questions, so a sudden start on thirty nodes can overload
+// four workers for some seconds.
+//
+// If fewer questions do not lower a latency of less than 1 s, a node accepts that latency as usual. In simulations with
+// varying latencies, 99 % of the nodes have done so after three minutes. A busy back end that needs more than 333 ms
+// can leave one node with a thirtieth of its share.
+//
+// # Errors
+//
+// If the back end fails the questions of four users in a row, the node pauses for half a second. For the next 10 s it
+// sends half as many questions at once as the back end has taken. After eight errors in a row for one user, the node
+// asks only one question of that user at a time, also for 10 s. An answer within 1 ms may come from a cache in the
+// hook, so it takes eight such answers to make up for one failed question. A back end that is so fast therefore also
+// causes pauses if it fails more than one question in nine. An outage causes no pause if the cache answers more than
+// eight of nine questions.
+//
+// # A simulation
+//
+// 1,000 apps poll 50 contacts every 5 s, and the back end has four workers that need 50 ms for a request. Each call
+// rings within a second. After 40 s the apps know all 50,000 contacts if a question covers a whole query, and 1,500 to
+// 3,500 otherwise:
 //
 //	go test ./internal/node -run PresenceGivesWay -v
 package visibility
@@ -24,15 +53,12 @@ import (
 )
 
 const (
-	// QuestionTimeout is the time after which a question counts as lost, and frees its place in the pool.
+	// QuestionTimeout is the time after which a question counts as lost, and frees its place in the window.
 	QuestionTimeout = 30 * time.Second
-	// minPool leaves a place for other users while a question of one user hangs.
-	minPool = 2
-	// maxPool is half of the connections of package permission, so that a call's question always finds a connection.
-	maxPool = 128
-
-	maxWaiting = 4_096   // queries that wait for answers; a further query gets only cached answers
-	maxCached  = 400_000 // pairs of users
+	maxPerUser      = 32      // concurrent questions of one user
+	maxOverdue      = 8       // users with overdue questions at which nobody overtakes them
+	maxWaiting      = 4_096   // queries that wait for answers; a further query gets only cached answers
+	maxCached       = 400_000 // pairs of users
 )
 
 // Config configures a [Checker].
@@ -41,10 +67,9 @@ type Config struct {
 	Ask func(ctx context.Context, user invitation.User, others []invitation.User) (invitation.Visibility, error)
 	// PerQuestion is the largest number of other users in one call of Ask.
 	PerQuestion int
-	// Patience is how long a query waits while none of its questions is sent or answered.
+	// Patience is how long a query waits while none of its questions is sent or answered. The checker also keeps the
+	// latency of the back end below it.
 	Patience time.Duration
-	// Questions is the number of concurrent questions of all nodes. Each node gets an equal share, from 2 to 128.
-	Questions int
 	// Nodes returns the number of nodes that share the back end. It must not block.
 	Nodes func() int
 }
@@ -56,11 +81,17 @@ type Checker struct {
 	open    context.Context //nolint:containedctx // the parent of all questions, which outlive their queries
 	close   context.CancelFunc
 
+	failing cache.Cache[invitation.User, bool] // the users who have had a streak of errors
+
 	mu      sync.Mutex
+	window  window
+	blame   blame
 	askers  map[invitation.User]*asker
-	turns   list.List // of *asker; the first one asks next
-	waiting int       // queries
-	running int       // questions
+	turns   list.List            // of *asker; the first one asks next
+	waiting int                  // queries
+	asking  map[*asker]time.Time // the askers with running questions, and since when each has had no answer
+	wake    *time.Timer          // see sleepsUntil
+	wakeAt  time.Time
 }
 
 type pair struct{ user, other invitation.User }
@@ -71,6 +102,7 @@ type asker struct {
 	queries []*query
 	asked   map[invitation.User]bool // the other users in the running questions
 	running int
+	errors  int           // quick errors in a row
 	turn    *list.Element // the place in Checker.turns; nil: the asker has nothing to ask
 }
 
@@ -84,6 +116,8 @@ type query struct {
 func New(config Config) *Checker {
 	c := &Checker{
 		config: config, answers: cache.Cache[pair, bool]{Limit: maxCached}, askers: map[invitation.User]*asker{},
+		asking: map[*asker]time.Time{}, window: window{patience: config.Patience, size: initialWindow},
+		failing: cache.Cache[invitation.User, bool]{Limit: maxWaiting},
 	}
 	c.open, c.close = context.WithCancel(context.Background())
 	return c
@@ -187,22 +221,72 @@ func (c *Checker) dequeue(a *asker) {
 	}
 }
 
-// dispatch starts as many questions as the pool has room for. One user gets at most half of the pool, so that questions
-// which hang only for that user do not stop the others.
+// dispatch starts as many questions as the window allows.
 func (c *Checker) dispatch() {
 	if c.open.Err() != nil {
 		return
 	}
-	share := c.config.Questions / max(c.config.Nodes(), 1)
-	pool := min(max(share, minPool), maxPool)
-	for c.running < pool && c.turns.Len() > 0 {
-		a := c.turns.Front().Value.(*asker)
-		if others := a.unasked(c.config.PerQuestion); len(others) > 0 && a.running < pool/2 {
-			c.start(a, others)
-		} else {
+	for turn := c.turns.Front(); turn != nil; turn = c.turns.Front() {
+		a := turn.Value.(*asker)
+		others := a.unasked(c.config.PerQuestion)
+		if len(others) == 0 || a.running >= c.limitOf(a) {
 			c.dequeue(a) // until the next query or answer
+			continue
+		}
+		paused := c.sleepsUntil(c.window.resumeAt)
+		if paused && c.blame.culprit() == "" {
+			return
+		}
+		if paused || !c.window.admits(max(c.config.Nodes(), 1)) {
+			if a = c.overtaker(); a == nil {
+				return
+			}
+			others = a.unasked(c.config.PerQuestion)
+		}
+		c.start(a, others)
+	}
+}
+
+// overtaker returns a user who may ask one question although the window is full, or nil. That is allowed if all running
+// questions belong to a few other users and are overdue, because they may hang for reasons that concern only them. The
+// questions of a user who alone gets slow answers count as overdue.
+func (c *Checker) overtaker() *asker {
+	if len(c.asking) >= maxOverdue {
+		return nil
+	}
+	culprit := c.blame.culprit()
+	for a, since := range c.asking {
+		if a.user != culprit && c.sleepsUntil(since.Add(c.config.Patience/2)) {
+			return nil
 		}
 	}
+	for turn := c.turns.Front(); turn != nil; turn = turn.Next() {
+		if a := turn.Value.(*asker); a.user != culprit && a.running == 0 && len(a.unasked(1)) > 0 {
+			return a
+		}
+	}
+	return nil
+}
+
+// sleepsUntil reports whether a time lies ahead. If so, a timer calls dispatch at that time, or earlier.
+func (c *Checker) sleepsUntil(at time.Time) bool {
+	wait := time.Until(at)
+	switch {
+	case wait <= 0:
+		return false
+	case time.Until(c.wakeAt) > 0 && !c.wakeAt.After(at):
+		return true
+	case c.wake == nil:
+		c.wake = time.AfterFunc(wait, func() {
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			c.dispatch()
+		})
+	default:
+		c.wake.Reset(wait)
+	}
+	c.wakeAt = at
+	return true
 }
 
 // unasked returns up to limit users for whom a query waits, and about whom no question runs. Their order is random, so
@@ -222,8 +306,9 @@ func (a *asker) unasked(limit int) (others []invitation.User) {
 }
 
 func (c *Checker) start(a *asker, others []invitation.User) {
-	c.running++
-	a.running++
+	if a.running++; a.running == 1 {
+		c.asking[a] = time.Now()
+	}
 	for _, other := range others {
 		a.asked[other] = true
 	}
@@ -233,16 +318,19 @@ func (c *Checker) start(a *asker, others []invitation.User) {
 		}
 	}
 	c.turns.MoveToBack(a.turn)
-	go c.ask(a, others)
+	go c.ask(a, others, c.window.begin(time.Now()))
 }
 
 // ask asks one question, and passes the answer to the cache and to the waiting queries.
-func (c *Checker) ask(a *asker, others []invitation.User) {
+func (c *Checker) ask(a *asker, others []invitation.User, m *measurement) {
 	ctx, cancel := context.WithTimeout(c.open, QuestionTimeout)
 	defer cancel()
+	start := time.Now()
 	v, err := c.config.Ask(ctx, a.user, slices.Clone(others)) // the hook may filter its argument in place
+	latency := time.Since(start)
+	failed := err != nil || ctx.Err() != nil
 	answers := map[invitation.User]bool{}
-	if err == nil && ctx.Err() == nil {
+	if !failed {
 		for _, other := range others {
 			answers[other] = slices.Contains(v.Allowed, other)
 			c.answers.Put(pair{a.user, other}, answers[other], v.MaxAge)
@@ -251,8 +339,12 @@ func (c *Checker) ask(a *asker, others []invitation.User) {
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.running--
-	a.running--
+	c.window.finish(time.Now(), m, latency, failed)
+	c.assignBlame(a, m)
+	c.asking[a] = time.Now()
+	if a.running--; a.running == 0 {
+		delete(c.asking, a)
+	}
 	for _, other := range others {
 		delete(a.asked, other)
 	}
@@ -262,6 +354,42 @@ func (c *Checker) ask(a *asker, others []invitation.User) {
 	c.enqueue(a)
 	c.forgetIfIdle(a)
 	c.dispatch()
+}
+
+// assignBlame notes whose question was slow or has failed.
+func (c *Checker) assignBlame(a *asker, m *measurement) {
+	switch {
+	case m.failed:
+	case m.latency < instant:
+		a.errors = max(a.errors-1, 0)
+		c.blame.noteInstantAnswer()
+	default:
+		a.errors = 0
+		c.blame.noteAnswer()
+	}
+	if m.latency > c.window.target() {
+		c.blame.noteSlow(a.user)
+	} else if m.failed {
+		c.noteQuickError(a, m)
+	}
+}
+
+// noteQuickError slows down a user whose questions keep failing. If several users fail, it slows down the whole node.
+func (c *Checker) noteQuickError(a *asker, m *measurement) {
+	if a.errors++; a.errors >= errorStreak {
+		c.failing.Put(a.user, true, errorHold)
+	}
+	if c.blame.noteError(a.user) {
+		c.window.backOff(time.Now(), m)
+	}
+}
+
+// limitOf returns how many questions of one user may run at once.
+func (c *Checker) limitOf(a *asker) int {
+	if _, left := c.failing.Get(a.user); left > 0 {
+		return 1
+	}
+	return maxPerUser
 }
 
 // receive notes that the question about others has returned. answers is empty if it has failed.

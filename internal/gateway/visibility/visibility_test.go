@@ -18,7 +18,7 @@ type hook = func(context.Context, invitation.User, []invitation.User) (invitatio
 
 func newChecker(t *testing.T, ask hook) *Checker {
 	t.Helper()
-	c := New(Config{Ask: ask, PerQuestion: 1, Patience: time.Second, Questions: 16, Nodes: func() int { return 3 }})
+	c := New(Config{Ask: ask, PerQuestion: 1, Patience: time.Second, Nodes: func() int { return 3 }})
 	t.Cleanup(c.Close)
 	return c
 }
@@ -151,35 +151,8 @@ func TestWaitingQueriesAreBounded(t *testing.T) {
 		time.Sleep(2 * QuestionTimeout)
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		if n := len(c.askers) + c.turns.Len() + c.waiting + c.running; n != 0 {
+		if n := len(c.askers) + c.turns.Len() + c.waiting + c.window.running + len(c.asking); n != 0 {
 			t.Errorf("%d things are left", n)
 		}
 	})
-}
-
-// TestThePoolIsSharedAmongNodes counts the questions that a node leaves at a back end which never answers.
-func TestThePoolIsSharedAmongNodes(t *testing.T) {
-	for _, load := range []struct{ questions, nodes, users, want int }{
-		{questions: 16, nodes: 1, users: 10, want: 16},
-		{questions: 16, nodes: 1, users: 1, want: 8},
-		{questions: 16, nodes: 5, users: 10, want: 3},
-		{questions: 16, nodes: 30, users: 10, want: minPool},
-		{questions: 1_000, nodes: 1, users: 10, want: maxPool},
-	} {
-		synctest.Test(t, func(t *testing.T) {
-			var asked atomic.Int32
-			c := newChecker(t, func(ctx context.Context, _ invitation.User, _ []invitation.User) (invitation.Visibility, error) {
-				asked.Add(1)
-				return invitation.Visibility{}, sleep(ctx, time.Hour)
-			})
-			c.config.Questions, c.config.Nodes = load.questions, func() int { return load.nodes }
-			for _, user := range contacts(load.users) {
-				go check(t.Context(), c, user, contacts(50))
-			}
-			synctest.Wait()
-			if got := int(asked.Load()); got != load.want {
-				t.Errorf("%+v: got %d questions", load, got)
-			}
-		})
-	}
 }

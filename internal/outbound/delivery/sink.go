@@ -74,20 +74,22 @@ func checkSink(c events.SinkConfig) error {
 	c = sinkWithDefaults(c)
 	switch {
 	case !invitation.Device(c.Name).Valid():
-		return fmt.Errorf("events: a sink's name %q: want 1 to %d bytes of the characters of a user id", c.Name,
+		return fmt.Errorf("events: Events.Sinks: a sink has the Name %q: want 1 to %d letters, digits or hyphens", c.Name,
 			invitation.MaxDevice)
 	case c.Sink == nil:
-		return fmt.Errorf("events: sink %s: Sink is not set", c.Name)
+		return fmt.Errorf("events: Events.Sinks %q: Sink is not set", c.Name)
 	case c.Batch < 0 || c.Batch > maxBatch:
-		return fmt.Errorf("events: sink %s: Batch is %d: want 1 to %d", c.Name, c.Batch, maxBatch)
+		return fmt.Errorf("events: Events.Sinks %q: Batch is %d: want 1 to %d", c.Name, c.Batch, maxBatch)
 	case c.Parallel < 0 || c.Parallel > maxParallel:
-		return fmt.Errorf("events: sink %s: Parallel is %d: want 1 to %d", c.Name, c.Parallel, maxParallel)
-	case c.Timeout < 0 || c.First < 0 || c.Longest < c.First:
-		return fmt.Errorf("events: sink %s: Timeout, First and Longest: want more than 0, and Longest at least First", c.Name)
+		return fmt.Errorf("events: Events.Sinks %q: Parallel is %d: want 1 to %d", c.Name, c.Parallel, maxParallel)
+	case c.Timeout < time.Millisecond: // probably a number without a unit
+		return fmt.Errorf("events: Events.Sinks %q: Timeout is %v: want 1ms or more", c.Name, c.Timeout)
+	case c.First < 0 || c.Longest < c.First:
+		return fmt.Errorf("events: Events.Sinks %q: First and Longest: want more than 0, and Longest at least First", c.Name)
 	}
 	for _, k := range c.Kinds {
 		if k == 0 || k >= invitation.EventKinds {
-			return fmt.Errorf("events: sink %s: there is no kind %d of event", c.Name, k)
+			return fmt.Errorf("events: Events.Sinks %q: there is no kind %d of event", c.Name, k)
 		}
 	}
 	return nil

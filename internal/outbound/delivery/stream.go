@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/sys/setting"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -67,19 +68,20 @@ func (c Settings) withDefaults() Settings {
 func Check(c events.Config) error {
 	errs := []error{checkLinks(c.Links)}
 	if c.Queue < 0 || c.MaxAge < 0 {
-		errs = append(errs, fmt.Errorf("events: Queue is %d and MaxAge %v: want more than 0", c.Queue, c.MaxAge))
+		errs = append(errs, setting.Errorf("events", "{Events.Queue} is %d and {Events.MaxAge} %v: want more than 0",
+			c.Queue, c.MaxAge))
 	}
 	if c.Backlog < 0 {
-		errs = append(errs, fmt.Errorf("events: Backlog is %d: want more than 0", c.Backlog))
+		errs = append(errs, setting.Errorf("events", "{Events.Backlog} is %d: want more than 0", c.Backlog))
 	}
 	if len(c.Sinks) > maxSinks {
-		errs = append(errs, fmt.Errorf("events: %d sinks: want at most %d", len(c.Sinks), maxSinks))
+		errs = append(errs, fmt.Errorf("events: Events.Sinks has %d sinks: want at most %d", len(c.Sinks), maxSinks))
 	}
 	names := map[string]bool{}
 	for _, s := range c.Sinks {
 		errs = append(errs, checkSink(s))
 		if names[s.Name] {
-			errs = append(errs, fmt.Errorf("events: two sinks have the name %q", s.Name))
+			errs = append(errs, fmt.Errorf("events: Events.Sinks: two sinks have the name %q", s.Name))
 		}
 		names[s.Name] = true
 	}

@@ -38,13 +38,15 @@ func Secret(data []byte) (meant, exact []byte, err error) {
 	switch {
 	case public.MatchString(text) || isPublicDER(data):
 		return nil, nil, ErrNoSecret
+	case isDocument(data) || err != nil && isMostlyASCIIInUTF16(data):
+		return nil, nil, ErrNoText
 	case strings.HasPrefix(Trim(text), "{") && json.Unmarshal([]byte(text), &key) == nil &&
 		(key.Kind != "" || len(key.Keys) > 0):
 		return nil, nil, ErrJWK
 	}
 	exact = bytes.TrimRight(data, "\r\n")
 	// Random bytes may begin like UTF-16, so that encoding counts only if most characters are ASCII.
-	plausible := utf8.Valid(data) || bytes.Count(data, []byte{0}) >= len(data)/4
+	plausible := utf8.Valid(data) || isMostlyASCIIInUTF16(data)
 	if err == nil && plausible && !strings.ContainsFunc(text, isUnprintable) {
 		return []byte(Unquote(text)), exact, nil
 	}
@@ -55,7 +57,18 @@ func Secret(data []byte) (meant, exact []byte, err error) {
 func isPublicDER(data []byte) bool {
 	_, noCertificate := x509.ParseCertificate(data)
 	_, noKey := x509.ParsePKIXPublicKey(data)
-	return noCertificate == nil || noKey == nil
+	_, noRSAKey := x509.ParsePKCS1PublicKey(data)
+	return noCertificate == nil || noKey == nil || noRSAKey == nil
+}
+
+// isMostlyASCIIInUTF16 reports whether a quarter of the bytes are zero, which random bytes never are.
+func isMostlyASCIIInUTF16(data []byte) bool { return bytes.Count(data, []byte{0}) > len(data)/4 }
+
+// isDocument reports whether a word processor has saved data. A secret may be any bytes, so nothing else would notice.
+func isDocument(data []byte) bool {
+	return slices.ContainsFunc([]string{`{\rtf`, "PK\x03\x04", "%PDF-"}, func(begin string) bool {
+		return bytes.HasPrefix(data, []byte(begin))
+	})
 }
 
 // isUnprintable reports whether r is a character that nobody types.

@@ -3,9 +3,12 @@ package textfile_test
 import (
 	"bytes"
 	"crypto/rand"
+	"crypto/rsa"
+	"crypto/x509"
 	"encoding/binary"
 	"encoding/pem"
 	"errors"
+	"math/big"
 	"os"
 	"path/filepath"
 	"slices"
@@ -157,7 +160,12 @@ func TestSecret(t *testing.T) {
 		}
 	}
 	cert, key := certificate()
+	rsaKey := &rsa.PublicKey{N: new(big.Int).Lsh(big.NewInt(1<<62-1), 1986), E: 65537}
+	rsaKey.N.Sub(rsaKey.N, big.NewInt(1)) // no byte of it is zero
+	keyText := string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: key}))
 	for _, public := range [][]byte{
+		x509.MarshalPKCS1PublicKey(rsaKey), utf16Of(binary.LittleEndian, keyText), utf16Of(binary.BigEndian, secret),
+		[]byte(`{\rtf1\ansi ` + secret + `}`), []byte("PK\x03\x04" + secret), []byte("%PDF-1.7\n" + secret),
 		cert, key, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert}),
 		pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: cert}),
 	} {
