@@ -11,12 +11,14 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// In the examples node is a Carrier in memory. Over the network it is
+// In the examples node is a ringfleet.Node in the same program. Over the network it is
 //
 //	node := &client.WebSocket{URLs: []string{"wss://rings.example.com"}, Token: client.StaticToken(token)}
 
 func Example() {
-	ctx, node := context.Background(), newFakeNode()
+	ctx := context.Background()
+	node, stop := embedNode()
+	defer stop()
 
 	bob, err := client.Dial(ctx, node, client.Options{
 		User: "bob",
@@ -59,7 +61,9 @@ func Example() {
 }
 
 func ExampleGroupInvitation() {
-	ctx, node := context.Background(), newFakeNode()
+	ctx := context.Background()
+	node, stop := embedNode()
+	defer stop()
 	for _, user := range []invitation.User{"bob", "carol"} {
 		phone, err := client.Dial(ctx, node, client.Options{User: user, OnRemoteInvitation: func(r *client.RemoteInvitation) {
 			if user == "carol" { // bob does not answer
@@ -100,7 +104,9 @@ func ExampleGroupInvitation() {
 }
 
 func ExampleLocalInvitation_Cancel() {
-	ctx, node := context.Background(), newFakeNode()
+	ctx := context.Background()
+	node, stop := embedNode()
+	defer stop()
 	alice, _ := client.Dial(ctx, node, client.Options{User: "alice"})
 	defer alice.Close()
 
@@ -120,7 +126,9 @@ func ExampleLocalInvitation_Cancel() {
 
 // Events can be received by callbacks or, as in this example, from a channel.
 func ExampleClient_Events() {
-	ctx, node := context.Background(), newFakeNode()
+	ctx := context.Background()
+	node, stop := embedNode()
+	defer stop()
 	bob, _ := client.Dial(ctx, node, client.Options{
 		User:               "bob",
 		OnRemoteInvitation: func(r *client.RemoteInvitation) { _ = r.Refuse(ctx, "in a meeting") },
@@ -150,7 +158,9 @@ func ExampleClient_Events() {
 
 // One invitation's events, with the names of the contract.
 func ExampleLocalInvitation_OnEvent() {
-	ctx, node := context.Background(), newFakeNode()
+	ctx := context.Background()
+	node, stop := embedNode()
+	defer stop()
 	bob, _ := client.Dial(ctx, node, client.Options{
 		User:               "bob",
 		OnRemoteInvitation: func(r *client.RemoteInvitation) { _ = r.Accept(ctx, "") },
@@ -178,7 +188,8 @@ func ExampleLocalInvitation_OnEvent() {
 func ExampleLocalInvitation_SetTimers() {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
-	node := newFakeNode()
+	node, stop := embedNode()
+	defer stop()
 	alice, _ := client.Dial(ctx, node, client.Options{User: "alice"})
 	defer alice.Close()
 
@@ -213,8 +224,8 @@ func ExampleRetryError() {
 	}
 	printAdvice(&client.RetryError{Code: invitation.LimitExceeded, After: 2 * time.Second})
 	printAdvice(invitation.LimitExceeded)
-	printAdvice(client.New(newFakeNode(),
-		client.Options{User: "alice"}).NewLocalInvitation("bob").Send(context.Background()))
+	alice := client.New(&client.WebSocket{}, client.Options{User: "alice"})
+	printAdvice(alice.NewLocalInvitation("bob").Send(context.Background()))
 	// Output:
 	// too many calls, again in 2s
 	// too many calls

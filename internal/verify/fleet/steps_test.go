@@ -17,6 +17,8 @@ type upgradeStep struct {
 	// Changelog has the words by which the line is found.
 	Changelog []string
 	Edits     []struct{ File, Old, New string }
+	// Files has new texts for whole files, by their paths.
+	Files map[string]string
 	// Lost has parts of the names that a node's answers no longer have.
 	Lost []string
 }
@@ -67,6 +69,9 @@ func upgradedSource(t *testing.T) string {
 		t.Fatal(err)
 	}
 	for _, step := range upgradeSteps(t) {
+		for file, text := range step.Files {
+			write(t, filepath.Join(dir, file), text)
+		}
 		for _, edit := range step.Edits {
 			file := filepath.Join(dir, edit.File)
 			text := read(t, file)

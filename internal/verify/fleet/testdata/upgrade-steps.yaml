@@ -21,6 +21,24 @@
     - {file: examples/platform/calls.go, old: "Decision{Final: true}", new: "Decision{}"}
     - {file: example_test.go, old: "Decision{Final: true}", new: "Decision{}"}
 
+- changelog: [client.Carrier, a fake node]
+  files:
+    client/example_node_test.go: |
+      package client_test
+
+      import (
+      	"github.com/ringfleet/ringfleet"
+      	"github.com/ringfleet/ringfleet/gateway/auth"
+      )
+
+      func newFakeNode() *ringfleet.Node {
+      	node, err := ringfleet.Start(ringfleet.Config{Authenticator: auth.Development{}})
+      	if err != nil {
+      		panic(err)
+      	}
+      	return node
+      }
+
 - changelog: [retryLogin]
   edits:
     - {file: examples/video/public/app.js, old: ", retryLogin: true", new: ""}
