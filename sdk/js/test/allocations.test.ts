@@ -40,6 +40,7 @@ sh(`new="openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
 
 const flags = [
   "--auth jwt --token-audience ringfleet --token-secret-file /run/secret --turn-secret-file /run/secret",
+  "--store /run/ringfleet.db",
   "--client-address :443 --client-tls-cert-file /run/cert.pem --client-tls-key-file /run/key.pem",
   `--relay-host ${domain} --relay-address :3478 --relay-tls-address :443`,
 ];
