@@ -23,7 +23,10 @@ import (
 const module = "github.com/ringfleet/ringfleet"
 
 // folders have the packages that apps and embedders import.
-var folders = []string{".", "client", "invitation", "gateway", "gateway/auth", "events", "ice", "push", "permission"}
+var folders = []string{
+	".", "client", "invitation", "gateway/auth", "events", "events/jetstream", "ice", "push", "relay", "store",
+	"store/postgres", "store/sqlite", "loadtest/generator",
+}
 
 func main() {
 	if err := run(); err != nil {

@@ -2,6 +2,7 @@ package fleet_test
 
 import (
 	"context"
+	"fmt"
 	"os/exec"
 	"path/filepath"
 	"sync"
@@ -73,16 +74,20 @@ func TestOlderGoClients(t *testing.T) {
 }
 
 // TestOlderSchemas compares the .proto files of clients, peers and the API with the files of the previous release.
-// Buf's rules of the category PACKAGE protect the binary encoding, the JSON encoding, the procedures, and code that was
-// generated in any language.
+// Buf's category WIRE_JSON protects both encodings. PACKAGE also protects the procedures, and code that was generated
+// in any language. That does not apply to the peer protocol, whose generated code is no API.
 func TestOlderSchemas(t *testing.T) {
 	requireSize(t)
 	tool := filepath.Join(checkout(t), "scripts", "tool")
 	before, now := filepath.Join(t.TempDir(), "before.binpb"), filepath.Join(t.TempDir(), "now.binpb")
 	runs(t, tool, "buf", "build", filepath.Join(olderSource(t), "messages"), "-o", before)
 	runs(t, tool, "buf", "build", filepath.Join(checkout(t), "messages"), "-o", now)
-	runs(t, tool, "buf", "breaking", now, "--against", before,
-		"--config", `{"version": "v2", "breaking": {"use": ["PACKAGE"]}}`)
+	compare := func(category string, selection ...string) {
+		config := fmt.Sprintf(`{"version": "v2", "breaking": {"use": [%q]}}`, category)
+		runs(t, tool, append([]string{"buf", "breaking", now, "--against", before, "--config", config}, selection...)...)
+	}
+	compare("WIRE_JSON")
+	compare("PACKAGE", "--exclude-path", "ringfleet/peer")
 }
 
 // checkout returns the root of the repository.
