@@ -100,7 +100,7 @@ test("the reference of Go has the methods of a node", () => {
 });
 
 test("a diagram changes its colours with the mode", async () => {
-  await open(page, `${home}CONTRIBUTING.html`);
+  await open(page, `${home}docs/overview.html`);
   const fill = () => getComputedStyle(document.querySelector(".diagram .node rect")!).fill;
   const light = await page.evaluate(fill);
   const drawing = await page.waitForSelector(".diagram svg");
