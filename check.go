@@ -97,7 +97,6 @@ func (c Config) checkTimers() error {
 		{"LoginTimeout", c.LoginTimeout},
 		{"PingInterval", c.PingInterval},
 		{"IdleTimeout", c.IdleTimeout},
-		{"MaxQueueDelay", c.MaxQueueDelay},
 	} {
 		lacksUnit := t.value > 0 && t.value < 100*time.Microsecond
 		m.want(!lacksUnit, "{"+t.name+"} is %v, which looks like a number without a unit", t.value)

@@ -44,7 +44,6 @@ func TestMistakesNameTheirField(t *testing.T) {
 		"LoginTimeout is 10µs":               {LoginTimeout: 10_000},
 		"PingInterval is 25ns":               {PingInterval: 25},
 		"IdleTimeout is 60ns":                {IdleTimeout: 60},
-		"MaxQueueDelay is 100ns":             {MaxQueueDelay: 100},
 		`Events.Sinks "bills": Timeout`:      {Events: events.Config{Sinks: []events.SinkConfig{sink}}},
 		"Cluster.GossipKeys[0] has 44 bytes": {Cluster: &ringfleet.ClusterConfig{GossipKeys: [][]byte{inBase64}}},
 	} {

@@ -63,7 +63,6 @@ var fieldSettings = map[string]string{
 	"MaxIncomingPerCaller":         "--max-incoming-per-caller",
 	"MaxOutcomes":                  "--max-outcomes",
 	"Name":                         "--name",
-	"MaxQueueDelay":                "--max-queue-delay",
 	"NoMediaTimeout":               "--no-media-timeout",
 	"NoStore":                      "--store to off",
 	"Off":                          "0",
