@@ -77,7 +77,11 @@ func buildNode(ctx context.Context, commit string) (*fleet.Binaries, error) {
 	if err := errors.Join(json.NewEncoder(file).Encode(overlay), file.Close()); err != nil {
 		return nil, err
 	}
+	flags := []string{"-overlay", file.Name()}
+	if _, err := os.Stat(filepath.Join(source, crowdDir)); err != nil { // only the previous release lacks the folder
+		flags = append(flags, "-tags", "previousrelease")
+	}
 	return fleet.Build(ctx, fleet.BuildOptions{
-		Module: source, Packages: []string{"./" + crowdDir + "/crowdnode"}, Flags: []string{"-overlay", file.Name()},
+		Module: source, Packages: []string{"./" + crowdDir + "/crowdnode"}, Flags: flags,
 	})
 }

@@ -2,7 +2,8 @@
 // shared connections (attach.go).
 //
 // For a run with the nodes of an earlier commit, this package is compiled into that commit's source, together with the
-// packages child, mux and crowdnode. So these packages may use only what the previous release has.
+// packages child, mux and crowdnode. So these packages may use only what the previous release has, except in
+// limits.go.
 package nodehost
 
 import (
@@ -60,21 +61,22 @@ type Node struct {
 // Start starts a node, and waits until it serves. The carrier is for devices in the same process.
 func Start(ctx context.Context, p *child.Process, c Config, log io.Writer) (*Node, client.Carrier, error) {
 	config := ringfleet.Config{
-		Name:           c.Name,
-		Authenticator:  auth.Development{},
-		CallGrace:      c.CallGrace,
-		TicketKeys:     [][]byte{c.TicketKey},
-		Logger:         slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: c.LogLevel})),
-		MaxConnections: maxConnections,
+		Name:          c.Name,
+		Authenticator: auth.Development{},
+		CallGrace:     c.CallGrace,
+		TicketKeys:    [][]byte{c.TicketKey},
+		Logger:        slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: c.LogLevel})),
 		Cluster: &ringfleet.ClusterConfig{
 			Name: "crowd", Join: c.Join, GossipAddress: child.Loopback, PeerAddress: child.Loopback,
 			JoinTimeout: child.Patience, // the node must not serve alone because the others are slow
 			NoBalance:   !c.Balance,
 		},
 	}
+	loginRate := 0 // the default
 	if c.Embedded {
-		config.LoginRate = embeddedLoginRate
+		loginRate = embeddedLoginRate
 	}
+	setLimits(&config, loginRate)
 	if c.Backend != nil {
 		if err := c.Backend.addTo(&config); err != nil {
 			return nil, nil, err
@@ -101,6 +103,7 @@ func (b *Backend) addTo(config *ringfleet.Config) error {
 		return err
 	}
 	config.Events.Sinks = []events.SinkConfig{{Name: "webhook", Sink: webhook}}
+	config.HistoryRetention = 30 * 24 * time.Hour // the previous release has no default
 	config.Store, err = sqlite.Open(b.Store)
 	return err
 }

@@ -1,0 +1,9 @@
+//go:build !previousrelease
+
+package nodehost
+
+import "github.com/ringfleet/ringfleet"
+
+func setLimits(config *ringfleet.Config, loginRate int) {
+	config.MaxConnections, config.LoginRate = maxConnections, loginRate
+}
