@@ -73,12 +73,15 @@ func (c Config) checkGateway() error {
 	return errors.Join(append(m, c.gateway().Check())...)
 }
 
+// namedDuration is the value of a field of Config, with the name of that field.
+type namedDuration struct {
+	name  string
+	value time.Duration
+}
+
 func (c Config) checkTimers() error {
 	var m mistakes
-	for _, t := range []struct {
-		name  string
-		value time.Duration
-	}{
+	for _, t := range []namedDuration{
 		{"Timers.NoResponse", c.Timers.NoResponse},
 		{"Timers.Expire", c.Timers.Expire},
 		{"Timers.AcceptWindow", c.Timers.AcceptWindow},
@@ -89,10 +92,7 @@ func (c Config) checkTimers() error {
 		m.want(t.value >= invitation.MinTimer && t.value <= invitation.MaxTimer,
 			"{"+t.name+"} is %v: want %v to %v", t.value, invitation.MinTimer, invitation.MaxTimer)
 	}
-	for _, t := range []struct {
-		name  string
-		value time.Duration
-	}{
+	for _, t := range []namedDuration{
 		{"HookTimeout", c.HookTimeout},
 		{"LoginTimeout", c.LoginTimeout},
 		{"PingInterval", c.PingInterval},

@@ -108,9 +108,9 @@ func (c *ClusterConfig) check() error {
 		errs = append(errs, setting.Errorf("ringfleet", "{Cluster.JoinTimeout} is %v: want more than 0", c.JoinTimeout))
 	}
 	for i, key := range c.GossipKeys {
-		if !slices.Contains([]int{16, 24, 32}, len(key)) {
-			errs = append(errs, setting.Errorf("ringfleet", "{Cluster.GossipKeys}[%d] has %d bytes: want 16, 24 or 32; "+
-				"decode a key that is written in base64", i, len(key)))
+		if err := membership.CheckKey(key); err != nil {
+			errs = append(errs, setting.Errorf("ringfleet",
+				"{Cluster.GossipKeys}[%d] %w: decode a key that is written in base64", i, err))
 		}
 	}
 	if c.TLS != nil {

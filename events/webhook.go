@@ -103,7 +103,8 @@ func checkAnswer(answer *http.Response) error {
 	case status == http.StatusGone:
 		return fmt.Errorf("%w: %w", ErrGone, err)
 	case status == http.StatusUnsupportedMediaType:
-		return fmt.Errorf("%w: the receiver does not accept the Content-Type: see %s", err, setting.Name("ContentType"))
+		return fmt.Errorf("%w: the receiver does not accept the Content-Type: see %s", err,
+			setting.Name("WebhookConfig.PlainJSON"))
 	case status == http.StatusTooManyRequests, status == http.StatusServiceUnavailable:
 		if after, ok := retryafter.Parse(answer.Header); ok {
 			return &RetryError{After: after, Err: err}

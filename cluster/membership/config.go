@@ -211,7 +211,7 @@ func (c *Config) check() error {
 		}
 	}
 	for i, key := range c.Keys {
-		if err := checkKey(key); err != nil {
+		if err := CheckKey(key); err != nil {
 			return fmt.Errorf("membership: gossip key %d: %w", i+1, err)
 		}
 	}
@@ -223,7 +223,8 @@ func (c *Config) check() error {
 	return nil
 }
 
-func checkKey(key []byte) error {
+// CheckKey returns an error if a gossip key has a wrong length. The error's text follows the name of the key.
+func CheckKey(key []byte) error {
 	if n := len(key); n != 16 && n != 24 && n != 32 {
 		return fmt.Errorf("has %d bytes; want 16, 24 or 32", n)
 	}

@@ -347,7 +347,7 @@ func (m *Membership) SetKeys(keys [][]byte) error {
 		return errors.New("membership: no gossip key; encryption cannot be turned off at run time")
 	}
 	for i, key := range keys {
-		if err := checkKey(key); err != nil {
+		if err := CheckKey(key); err != nil {
 			return fmt.Errorf("membership: gossip key %d: %w", i+1, err)
 		}
 	}

@@ -21,7 +21,8 @@ func (Development) Authenticate(_ context.Context, r Request) (Identity, error) 
 	if !r.Address.IsValid() {
 		return Identity{User: r.User, Profile: r.Profile}, nil // a pipe of this process
 	}
-	if r.Forwarded || !r.Address.Unmap().IsLoopback() || r.Host != "" && !ipaddr.IsLoopback(r.Host) {
+	namesOtherHost := r.Host != "" && !ipaddr.IsLoopback(r.Host)
+	if r.Forwarded || !r.Address.Unmap().IsLoopback() || namesOtherHost {
 		return Identity{}, fmt.Errorf("%w: %w", ErrNotLocal, &invitation.Refusal{
 			Cause: invitation.NotLocal, Message: notLocal(r),
 		})

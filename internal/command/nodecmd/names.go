@@ -35,7 +35,6 @@ var fieldSettings = map[string]string{
 	"Cluster.PeerAdvertise":        "--peer-advertise",
 	"Cluster.TLS":                  "--peer-tls-cert-file, --peer-tls-key-file and --peer-tls-ca-file",
 	"Cluster.Zone":                 "--zone",
-	"ContentType":                  "--webhook-content-type",
 	"DeploymentID":                 "--deployment-id",
 	"Events.Backlog":               "--events-backlog",
 	"Events.Links.Base":            "--links-url",
@@ -88,6 +87,7 @@ var fieldSettings = map[string]string{
 	"UserLimits.SendBurst":         "--send-burst",
 	"UserLimits.SendRate":          "--send-rate",
 	"UserMbps":                     "--relay-user-mbps",
+	"WebhookConfig.PlainJSON":      "--webhook-content-type",
 }
 
 // A program that links this package is the command, whose users know flags and not fields.

@@ -31,6 +31,7 @@ var public = regexp.MustCompile(`-----BEGIN [A-Z0-9 ]*(?:PUBLIC KEY|CERTIFICATE)
 // for random bytes.
 func Secret(data []byte) (meant, exact []byte, err error) {
 	text, err := toUTF8(data)
+	lacksMark := err != nil && isMostlyASCIIInUTF16(data) // UTF-16 without a byte-order mark
 	var key struct {
 		Kind string            `json:"kty"`
 		Keys []json.RawMessage `json:"keys"`
@@ -38,7 +39,7 @@ func Secret(data []byte) (meant, exact []byte, err error) {
 	switch {
 	case public.MatchString(text) || isPublicDER(data):
 		return nil, nil, ErrNoSecret
-	case isDocument(data) || err != nil && isMostlyASCIIInUTF16(data):
+	case isDocument(data) || lacksMark:
 		return nil, nil, ErrNoText
 	case strings.HasPrefix(Trim(text), "{") && json.Unmarshal([]byte(text), &key) == nil &&
 		(key.Kind != "" || len(key.Keys) > 0):
