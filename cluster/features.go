@@ -45,6 +45,8 @@ const (
 	FeatureRefusesOld
 	// FeatureRefusesUnreleased says that the member refuses nodes that are older than the first release.
 	FeatureRefusesUnreleased
+	// FeatureSerials says that the member keeps the serial of a call in its legs, tickets and events.
+	FeatureSerials
 
 	endOfFeatures
 )

@@ -13,8 +13,9 @@ const typePrefix = "com.ringfleet.invitation."
 type Message struct {
 	// SpecVersion is the version of CloudEvents, which is `1.0`.
 	SpecVersion string `json:"specversion"`
-	// ID is the invitation's id, a dot and the kind of the event. An event about a member also has a suffix that
-	// depends on the call, the user and `stay`. A repeated or corrected event has the same id.
+	// ID is the invitation's id, a dot and the kind of the event. A `call_ended` can also have a suffix that depends on
+	// `record_id`, and an event about a member has one that depends on the call, the user and `stay`. A repeated or
+	// corrected event has the same id.
 	ID string `json:"id"` // see [ID]
 	// Source is the value of `--events-source`, which is the same for all nodes of a deployment.
 	Source string `json:"source"`
@@ -80,7 +81,7 @@ type Data struct {
 	Group string `json:"group,omitempty"`
 
 	// ChannelID is the channel id, if the caller has set one.
-	// In the events of an invitation, group_ended, member_joined, member_left.
+	// In the events of an invitation, group_ended, call_ended, member_joined, member_left.
 	ChannelID string `json:"channel_id,omitempty"`
 
 	// Content is the text that the caller has sent with the invitation. It is included only with `--events-content`.
@@ -196,11 +197,21 @@ type Data struct {
 	// In ended.
 	DurationMs *int64 `json:"duration_ms,omitempty"`
 
+	// RecordID is the id that the nodes have given to the answered call. Unlike `invitation`, it is new even if the
+	// caller has used a key again.
+	// In call_ended, member_joined, member_left.
+	RecordID string `json:"record_id,omitempty"`
+
+	// Bills says how long each user has talked. See docs/backends/events.md#billing.
+	// In call_ended: It has both users of a call of two. It is absent for a group call, and if a device may have made
+	// the call up.
+	// In member_left: It has the member.
+	Bills *[]Bill `json:"bills,omitempty"` // a pointer, so that Data stays comparable
+
 	// TalkMs is the time spent in the call.
 	// In call_ended: It runs from the accept to the end. For a group call, it is the time in which at
 	// least two members were in the call.
-	// In member_left: It runs from entering to leaving, and includes any time that the member has waited alone. Bill by
-	// `together_ms` instead.
+	// In member_left: It runs from entering to leaving, and includes any time that the member has waited alone.
 	TalkMs *int64 `json:"talk_ms,omitempty"`
 
 	// EndedBy names the side that hung up or was lost.
@@ -213,8 +224,8 @@ type Data struct {
 	Text string `json:"text,omitempty"`
 
 	// OneSided is set if only one device has reported that the call was answered. Either the other side is the API or
-	// uses only invitations, or it was lost with its node, or the first device made the call up. Before you bill such a
-	// call, see docs/backends/events.md#records-of-calls.
+	// uses only invitations, or it was lost with its node, or the first device made the call up. If no node can rule that
+	// out, the event has no `bills`. If that node has not even seen the invitation, the time is in `unconfirmed_ms`.
 	// In call_ended.
 	OneSided bool `json:"one_sided,omitempty"`
 
@@ -302,8 +313,7 @@ type Data struct {
 	// In member_left.
 	Last bool `json:"last,omitempty"`
 
-	// TogetherMs is the member's talk time: the time in which this member and at least one other were in the call. Bill
-	// by this field.
+	// TogetherMs is the member's talk time: the time in which this member and at least one other were in the call.
 	// In member_left.
 	TogetherMs *int64 `json:"together_ms,omitempty"`
 
@@ -328,6 +338,28 @@ type Data struct {
 	Callees *[]CalleeData `json:"callees,omitempty"` // a pointer, so that Data stays comparable
 }
 
+// Bill is the talk time of one user in one call. A user who enters a call twice has two bills.
+type Bill struct {
+	// ID names the bill. A repeated or corrected bill has the same id, even if another kind of event has it.
+	ID string `json:"id"`
+	// Rank decides between two bills with one id: keep the bill with the higher rank. It is positive and below 2^53.
+	Rank int64 `json:"rank"`
+	// User is the user who has talked.
+	User string `json:"user"`
+	// TalkMs is the time in which this user and at least one other were in the call.
+	TalkMs int64 `json:"talk_ms"`
+	// Estimated is set if `talk_ms` is an estimate. See docs/apps/long-calls.md#records-that-you-can-bill-by.
+	Estimated bool `json:"estimated,omitempty"`
+}
+
+// AllBills returns [Data.Bills], or nil if the event has none.
+func (d *Data) AllBills() []Bill {
+	if d.Bills == nil {
+		return nil
+	}
+	return *d.Bills
+}
+
 // CalleeData is the outcome of a call to a team for one callee. Its fields have the same meaning as in [Data].
 type CalleeData struct {
 	// Invitation is the id of this callee's invitation.
@@ -348,7 +380,8 @@ type CalleeData struct {
 	Missed bool `json:"missed,omitempty,string"`
 }
 
-// ID returns the id of an invitation's event. It is the same on all nodes.
+// ID returns the id of an invitation's event. It is the same on all nodes. The ids of call_ended and of the events about
+// members begin with it.
 func ID(kind invitation.EventKind, id invitation.ID) string { return id.String() + "." + kind.String() }
 
 // Type returns the type of the events of a kind.

@@ -81,6 +81,9 @@ func recordMessage(r *sqlstore.Record, user invitation.User) *apipb.HistoryRecor
 		out.CallId = r.CallID.String()
 		out.CallerTalkMs, out.CalleeTalkMs = rpc.DurationMs(r.CallerTalk), rpc.DurationMs(r.CalleeTalk)
 	}
+	if !r.RecordID.IsZero() {
+		out.RecordId = r.RecordID.String()
+	}
 	switch user {
 	case "": // must not match an erased caller or callee
 	case r.Caller:

@@ -5287,6 +5287,8 @@ type HistoryRecord struct {
 	CallerMediaMs *uint32 `protobuf:"varint,13,opt,name=caller_media_ms,json=callerMediaMs,proto3,oneof" json:"caller_media_ms,omitempty"`
 	// The same for the callee.
 	CalleeMediaMs *uint32 `protobuf:"varint,14,opt,name=callee_media_ms,json=calleeMediaMs,proto3,oneof" json:"callee_media_ms,omitempty"`
+	// The id that the nodes have given to the answered call, as in its events. Empty until the call has a time.
+	RecordId      string `protobuf:"bytes,15,opt,name=record_id,json=recordId,proto3" json:"record_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5417,6 +5419,13 @@ func (x *HistoryRecord) GetCalleeMediaMs() uint32 {
 		return *x.CalleeMediaMs
 	}
 	return 0
+}
+
+func (x *HistoryRecord) GetRecordId() string {
+	if x != nil {
+		return x.RecordId
+	}
+	return ""
 }
 
 // EndedCall is the call that followed an accept.
@@ -6687,7 +6696,7 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\arecords\x18\x01 \x03(\v2\x1f.ringfleet.api.v1.HistoryRecordR\arecords\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x1f\n" +
 	"\vuser_prefix\x18\x03 \x01(\tR\n" +
-	"userPrefix\"\xaa\x05\n" +
+	"userPrefix\"\xc7\x05\n" +
 	"\rHistoryRecord\x12-\n" +
 	"\x04side\x18\x01 \x01(\x0e2\x19.ringfleet.client.v1.SideR\x04side\x12<\n" +
 	"\n" +
@@ -6707,7 +6716,8 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x0ecallee_quality\x18\v \x01(\v2\x1c.ringfleet.client.v1.QualityR\rcalleeQuality\x129\n" +
 	"\amembers\x18\f \x03(\v2\x1f.ringfleet.client.v1.CallMemberR\amembers\x12+\n" +
 	"\x0fcaller_media_ms\x18\r \x01(\rH\x00R\rcallerMediaMs\x88\x01\x01\x12+\n" +
-	"\x0fcallee_media_ms\x18\x0e \x01(\rH\x01R\rcalleeMediaMs\x88\x01\x01B\x12\n" +
+	"\x0fcallee_media_ms\x18\x0e \x01(\rH\x01R\rcalleeMediaMs\x88\x01\x01\x12\x1b\n" +
+	"\trecord_id\x18\x0f \x01(\tR\brecordIdB\x12\n" +
 	"\x10_caller_media_msB\x12\n" +
 	"\x10_callee_media_ms\"\xcf\x02\n" +
 	"\tEndedCall\x12\x17\n" +

@@ -3873,7 +3873,11 @@ type Event struct {
 	CallerMediaUs *int64 `protobuf:"varint,50,opt,name=caller_media_us,json=callerMediaUs,proto3,oneof" json:"caller_media_us,omitempty"`
 	CalleeMediaUs *int64 `protobuf:"varint,51,opt,name=callee_media_us,json=calleeMediaUs,proto3,oneof" json:"callee_media_us,omitempty"`
 	// As in Adder.
-	ReturnReason  string `protobuf:"bytes,52,opt,name=return_reason,json=returnReason,proto3" json:"return_reason,omitempty"`
+	ReturnReason string `protobuf:"bytes,52,opt,name=return_reason,json=returnReason,proto3" json:"return_reason,omitempty"`
+	// The Go type protocol.Event describes these fields.
+	Serial        uint64 `protobuf:"varint,53,opt,name=serial,proto3" json:"serial,omitempty"`
+	Backing       uint32 `protobuf:"varint,54,opt,name=backing,proto3" json:"backing,omitempty"`
+	DoubtUs       int64  `protobuf:"varint,55,opt,name=doubt_us,json=doubtUs,proto3" json:"doubt_us,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4270,6 +4274,27 @@ func (x *Event) GetReturnReason() string {
 		return x.ReturnReason
 	}
 	return ""
+}
+
+func (x *Event) GetSerial() uint64 {
+	if x != nil {
+		return x.Serial
+	}
+	return 0
+}
+
+func (x *Event) GetBacking() uint32 {
+	if x != nil {
+		return x.Backing
+	}
+	return 0
+}
+
+func (x *Event) GetDoubtUs() int64 {
+	if x != nil {
+		return x.DoubtUs
+	}
+	return 0
 }
 
 // EventCallee is the Go type invitation.CalleeResult.
@@ -6941,6 +6966,9 @@ type LegSync struct {
 	NoOrders bool `protobuf:"varint,32,opt,name=no_orders,json=noOrders,proto3" json:"no_orders,omitempty"`
 	// The message only asks the directory for orders, so the directory need not forward it.
 	Inquiry bool `protobuf:"varint,33,opt,name=inquiry,proto3" json:"inquiry,omitempty"`
+	// In a call of two: what tells the call apart from others with this id, and the channel of its invitation.
+	Serial    uint64 `protobuf:"varint,34,opt,name=serial,proto3" json:"serial,omitempty"`
+	ChannelId string `protobuf:"bytes,35,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
 	// The remaining fields are for group calls.
 	Group  *CallGroup   `protobuf:"bytes,26,opt,name=group,proto3" json:"group,omitempty"`
 	Guests []*CallGuest `protobuf:"bytes,27,rep,name=guests,proto3" json:"guests,omitempty"`
@@ -7181,6 +7209,20 @@ func (x *LegSync) GetInquiry() bool {
 		return x.Inquiry
 	}
 	return false
+}
+
+func (x *LegSync) GetSerial() uint64 {
+	if x != nil {
+		return x.Serial
+	}
+	return 0
+}
+
+func (x *LegSync) GetChannelId() string {
+	if x != nil {
+		return x.ChannelId
+	}
+	return ""
 }
 
 func (x *LegSync) GetGroup() *CallGroup {
@@ -8671,7 +8713,9 @@ type CallGroup struct {
 	// The call was built again from the word of its devices, because no ticket was valid.
 	Rebuilt bool `protobuf:"varint,10,opt,name=rebuilt,proto3" json:"rebuilt,omitempty"`
 	// As in LegSync. Without it, the receiver takes the record from the members and the tallies.
-	Observations  []byte `protobuf:"bytes,11,opt,name=observations,proto3" json:"observations,omitempty"`
+	Observations []byte `protobuf:"bytes,11,opt,name=observations,proto3" json:"observations,omitempty"`
+	// As in LegSync.
+	Serial        uint64 `protobuf:"varint,12,opt,name=serial,proto3" json:"serial,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8781,6 +8825,13 @@ func (x *CallGroup) GetObservations() []byte {
 		return x.Observations
 	}
 	return nil
+}
+
+func (x *CallGroup) GetSerial() uint64 {
+	if x != nil {
+		return x.Serial
+	}
+	return 0
 }
 
 // CallMember is one user of a group call. The type ticket.Member explains the fields.
@@ -9623,7 +9674,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x17\n" +
 	"\acall_id\x18\x02 \x01(\fR\x06callId\x12\x12\n" +
 	"\x04stay\x18\x03 \x01(\x04R\x04stay\"\x10\n" +
-	"\x0eCallEntryHeard\"\x98\x0e\n" +
+	"\x0eCallEntryHeard\"\xe5\x0e\n" +
 	"\x05Event\x120\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1c.ringfleet.peer.v1.EventKindR\x04kind\x12#\n" +
 	"\rinvitation_id\x18\x02 \x01(\fR\finvitationId\x12\x13\n" +
@@ -9688,7 +9739,10 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\rmember_hashes\x181 \x01(\tR\fmemberHashes\x12+\n" +
 	"\x0fcaller_media_us\x182 \x01(\x03H\x00R\rcallerMediaUs\x88\x01\x01\x12+\n" +
 	"\x0fcallee_media_us\x183 \x01(\x03H\x01R\rcalleeMediaUs\x88\x01\x01\x12#\n" +
-	"\rreturn_reason\x184 \x01(\tR\freturnReasonB\x12\n" +
+	"\rreturn_reason\x184 \x01(\tR\freturnReason\x12\x16\n" +
+	"\x06serial\x185 \x01(\x04R\x06serial\x12\x18\n" +
+	"\abacking\x186 \x01(\rR\abacking\x12\x19\n" +
+	"\bdoubt_us\x187 \x01(\x03R\adoubtUsB\x12\n" +
 	"\x10_caller_media_usB\x12\n" +
 	"\x10_callee_media_us\"\x9e\x02\n" +
 	"\vEventCallee\x12#\n" +
@@ -9930,7 +9984,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x05claim\x18\n" +
 	" \x01(\v2\x1c.ringfleet.peer.v1.CallClaimH\x00R\x05claim\x124\n" +
 	"\x05limit\x18\v \x01(\v2\x1c.ringfleet.peer.v1.CallLimitH\x00R\x05limitB\t\n" +
-	"\amessage\"\xd8\b\n" +
+	"\amessage\"\x8f\t\n" +
 	"\aLegSync\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12+\n" +
 	"\x04side\x18\x02 \x01(\x0e2\x17.ringfleet.peer.v1.SideR\x04side\x12\x15\n" +
@@ -9966,7 +10020,10 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\n" +
 	"lease_term\x18\x1f \x01(\aR\tleaseTerm\x12\x1b\n" +
 	"\tno_orders\x18  \x01(\bR\bnoOrders\x12\x18\n" +
-	"\ainquiry\x18! \x01(\bR\ainquiry\x122\n" +
+	"\ainquiry\x18! \x01(\bR\ainquiry\x12\x16\n" +
+	"\x06serial\x18\" \x01(\x04R\x06serial\x12\x1d\n" +
+	"\n" +
+	"channel_id\x18# \x01(\tR\tchannelId\x122\n" +
 	"\x05group\x18\x1a \x01(\v2\x1c.ringfleet.peer.v1.CallGroupR\x05group\x124\n" +
 	"\x06guests\x18\x1b \x03(\v2\x1c.ringfleet.peer.v1.CallGuestR\x06guests\x124\n" +
 	"\byour_end\x18\x1c \x01(\v2\x19.ringfleet.peer.v1.LegEndR\ayourEndB\n" +
@@ -10115,7 +10172,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12+\n" +
 	"\x03end\x18\x02 \x01(\v2\x19.ringfleet.peer.v1.LegEndR\x03end\x12\x12\n" +
 	"\x04stay\x18\x03 \x01(\x04R\x04stay\x12\x18\n" +
-	"\aremoved\x18\x04 \x01(\bR\aremoved\"\xf3\x02\n" +
+	"\aremoved\x18\x04 \x01(\bR\aremoved\"\x8b\x03\n" +
 	"\tCallGroup\x12\x17\n" +
 	"\acall_id\x18\x01 \x01(\fR\x06callId\x12\x16\n" +
 	"\x06caller\x18\x02 \x01(\tR\x06caller\x12\x16\n" +
@@ -10130,7 +10187,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\aearlier\x18\t \x01(\v2\x1c.ringfleet.peer.v1.CallTallyR\aearlier\x12\x18\n" +
 	"\arebuilt\x18\n" +
 	" \x01(\bR\arebuilt\x12\"\n" +
-	"\fobservations\x18\v \x01(\fR\fobservations\"\xdc\x05\n" +
+	"\fobservations\x18\v \x01(\fR\fobservations\x12\x16\n" +
+	"\x06serial\x18\f \x01(\x04R\x06serial\"\xdc\x05\n" +
 	"\n" +
 	"CallMember\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x12\n" +

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/call/record"
+	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/home"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
@@ -36,6 +37,8 @@ type link struct {
 	openName   string            // the name that the device has given to its open call, until the answer; see starting.go
 	orderedEnd *protocol.CallEnd // the back end has ended the leg of a group before its answer; see starting.go
 
+	recalled *ticket.Identity // see recallIdentity
+
 	predatesNode bool // the device has brought a ticket that was issued before this node started
 
 	interruptions uint32 // of the media, as of the last ticket; see [record.Log.Interruptions]
@@ -44,6 +47,8 @@ type link struct {
 	inherits    bool   // the device is joining, and will take the seat's hold and inputs from its view
 	busy        bool
 	keepsTicket bool
+
+	hasUnpairedTicket bool // see unpaired.go
 
 	takesEarlyOffer bool // as in the device's last report
 	hasEarlyOffer   bool // the device was sent one
@@ -99,6 +104,7 @@ func (l *leg) takeInvitation(s *Step, r *protocol.Leg) {
 	l.setLimit(firstLimit(s.Home.MaxTalk(r.ID)))
 	if r.Talk <= settleTime && s.Home.OpenCall(r.ID, r.Side, r.Peer) {
 		l.trust.proof, l.trust.paid = invited, true
+		l.beginIdentity(s, r)
 	}
 }
 

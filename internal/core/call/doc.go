@@ -29,6 +29,8 @@
 //	probe.go       whether the device is still here after a pause
 //	rest.go        when a quiet call needs no messages between its homes
 //	upkeep.go      what can wait while nodes are behind
+//	identity.go    what tells apart two calls with one id
+//	unpaired.go    what proves a call whose other side keeps no leg
 //	precedence.go  the orders of stays, legs and Syncs
 //
 // A call of two finds its other seat by the invitation (pairing.go). With its first guest it becomes a group

@@ -3,6 +3,7 @@ package call
 import (
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/home"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
@@ -58,6 +59,7 @@ type Sync struct {
 	Doubted bool              // the call may have ended elsewhere while the sender was paused or cut off
 	Event   Event
 
+	Identity ticket.Identity // zero in a group, whose charter has it
 	// Observations is the encoded log of an answered call of two. Nodes of earlier releases send none.
 	Observations string
 	// LeaseTerm is the term of the lease under which the sender's node vouches for the leg (rest.go); 0: it does not.

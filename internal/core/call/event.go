@@ -228,7 +228,9 @@ func (l *leg) nextEvent(now Time, subject record.Key, emitted *Event) (time.Dura
 	}
 	q := qualityOfTalk(&r, talk)
 	q.Unconfirmed = max(q.Unconfirmed, l.unansweredTalk(now, talk))
-	q.Correction = emitted.Grade != NotEmitted
+	if emitted.Grade != NotEmitted {
+		q = q.asCorrection()
+	}
 	*emitted = Event{Final, talk}
 	firstEstimate := q.Estimated && !q.Correction
 	if firstEstimate || subject != record.Call && q.awaitsAnother() {
@@ -248,7 +250,7 @@ func (l *leg) emitEnd(s *Step) {
 		end = l.endOfTalk(s.Now, end)
 	}
 	talk, q := l.nextEvent(s.Now, record.Call, &f.event)
-	e := l.aboutEnd(end, talk, q)
+	e := l.aboutEnd(s, end, talk, q)
 	l.addMediaTimes(e)
 	if e.OneSided && !e.Correction {
 		f.event.Grade = OneSided
@@ -317,16 +319,23 @@ func (l *leg) loggedHangUp(p *peer) *protocol.CallEnd {
 	return &protocol.CallEnd{Reason: invitation.CallHungUp, By: opposite(l.side)}
 }
 
-func (l *leg) aboutEnd(end protocol.CallEnd, talk time.Duration, q Quality) *Ended {
+func (l *leg) aboutEnd(s *Step, end protocol.CallEnd, talk time.Duration, q Quality) *Ended {
 	twoSided := l.anyPeer(func(p *peer) bool { return p.heard() && p.answered() })
 	twoSided = twoSided || l.may(standing.Bill)
 	end.Talk = talk
 	e := &Ended{
 		End: end, Recovered: l.trust.proof != invited, Measured: l.own.Source == Measured,
 		OneSided:  !twoSided || l.lacksFirstUser(),
-		Estimated: q.Estimated, Correction: q.Correction, Unconfirmed: q.Unconfirmed, Media: q.Media,
+		Estimated: q.Estimated, Doubt: q.Doubt, Correction: q.Correction, Unconfirmed: q.Unconfirmed, Media: q.Media,
+		Serial: l.serial(), ChannelID: l.channelID(),
 	}
-	e.Estimated = e.Estimated || e.OneSided
+	if e.OneSided {
+		e.Estimated, e.Doubt = true, record.LostNodeDoubt
+		e.Backing = l.backing(s)
+	}
+	if known := l.link.recalled; known != nil && e.Serial == 0 {
+		e.Serial = known.Serial
+	}
 	l.nameCall(e)
 	e.CallerQuality, e.CalleeQuality = l.qualityOf(e.Caller.User), l.qualityOf(e.Callee.User)
 	return e

@@ -211,6 +211,9 @@ func (l *leg) sync(now Time, p *peer) *Sync {
 	case l.own.answered():
 		m.Observations = l.shareLog(now)
 	}
+	if l.group == nil && l.identity.Serial != 0 {
+		m.Identity = l.identity
+	}
 	if l.link.awayAt != 0 {
 		m.AwayFor = now.Sub(l.link.awayAt)
 	}

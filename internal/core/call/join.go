@@ -321,6 +321,7 @@ func (l *leg) inherit(s *Step, e *Envelope) {
 		l.succeed(s, e)
 		return
 	}
+	l.identity = in.Identity
 	l.adoptDetails(s)
 	p := l.partner()
 	*p = newPeer(s.Now, e.From.Device)

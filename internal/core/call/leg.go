@@ -21,6 +21,8 @@ type leg struct {
 	// lacksMembers is set while only the directory has said that the call has further members; see claim_news.go.
 	lacksMembers bool
 
+	identity ticket.Identity // of a call of two; see identity.go
+
 	own seat
 	// peers are the other seats, and a call of two has at least one. While the invitation rings, a caller has an entry
 	// for each device that may get the callee's seat.
@@ -261,6 +263,7 @@ func (l *leg) deadlines(s *Step) (urgent, upkeep Time) {
 			upkeep = mono.Earliest(upkeep, at)
 		}
 	}
+	consider(l.unpairedTicketAt(s))
 	upkeep = mono.Earliest(upkeep, l.renewTicketAt(s))
 	if l.group != nil {
 		l.groupDeadlines(s, consider)

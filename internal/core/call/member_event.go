@@ -33,6 +33,7 @@ type MemberEvent struct {
 	Last      bool // the member's call has ended because all others had left
 	Removed   bool
 	Estimated bool // no home has seen both the member's answer and its end
+	Recovered bool // as in [Ended]
 
 	// Together is the talk time: the part of the stay in which at least one other user was in the call.
 	Together time.Duration
@@ -107,7 +108,7 @@ func (l *leg) reportReturn(s *Step) {
 func (l *leg) aboutOwnStay() *MemberEvent {
 	return &MemberEvent{
 		Call: l.group.Charter, Member: l.home.session.Device, Name: l.own.profile().Name, Stay: l.own.Stay, Invitation: l.id,
-		MediaQuality: l.own.Quality,
+		MediaQuality: l.own.Quality, Recovered: l.trust.proof != invited,
 	}
 }
 
@@ -197,7 +198,7 @@ func (l *leg) emitOwnLeft(s *Step) {
 	e.Estimated = !sawAnswer || !sawEnd || e.End.Reason == invitation.CallLost
 	e.Together, e.Quality = l.nextEvent(s.Now, l.stayKey(), &g.event)
 	if !l.may(standing.Bill) {
-		e.Quality.Estimated = true
+		e.Quality.Estimated, e.Quality.Doubt = true, record.LostNodeDoubt
 	}
 	e.MediaTime, _ = l.mediaTime(l.stayKey(), e.Together)
 	e.Met = &company.Met
@@ -209,6 +210,7 @@ func (l *leg) emitOtherLeft(s *Step, p *peer) {
 	e := &MemberEvent{
 		Call: l.group.Charter, Member: p.address().Device, Name: p.profile().Name, Stay: p.Stay,
 		End: new(l.departure(p)), Removed: p.status == ticket.Removed, Estimated: true, MediaQuality: p.Quality,
+		Recovered: l.trust.proof != invited,
 	}
 	if p.seatKept() { // its call has ended with this leg's
 		e.End, e.Last = new(*l.finale.end), true

@@ -22,6 +22,7 @@ type peer struct {
 	user    invitation.User
 	node    facts.Member // where its home is; zero: unknown
 	version Version
+	serial  uint64            // see learnIdentity
 	end     *protocol.CallEnd // nil: its leg goes on
 
 	// The other side can be missing in three ways. Each field is the time when that began, or 0 if it does not apply.
@@ -207,7 +208,10 @@ func (p *peer) mergeSeat(s *Step, in *Sync) {
 	held := min(in.Own.Held, clock)
 	sameClock := in.Own.Source == Measured && p.Source == Measured
 	seemsOld := clock-in.Own.Talk > freshFor
-	waitedLong := seemsOld && (sameClock || s.queuesAreLong())
+	waitedLong := seemsOld
+	if seemsOld && !sameClock {
+		waitedLong = s.queuesAreLong()
+	}
 	// The age of the last sign of life holds even if that home has another clock, but not after a wait in a queue.
 	if in.End == nil && !waitedLong {
 		held = max(clock-(in.Own.Talk-in.Own.Held), 0)

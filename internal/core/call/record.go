@@ -75,9 +75,18 @@ func provenTalk(r *record.Record, emitted Event) time.Duration {
 // qualityOfTalk returns how far a talk time can be trusted that is reported for a record.
 func qualityOfTalk(r *record.Record, talk time.Duration) Quality {
 	q := Quality{Estimated: !r.Exact || talk < r.Talk-tolerance, Media: r.Media}
+	if q.Estimated {
+		q.Doubt = r.Doubt
+	}
 	if rest := r.Reported - talk; rest > 2*tolerance {
 		q.Unconfirmed = rest
 	}
+	return q
+}
+
+// asCorrection returns the quality for an event that replaces an estimate. The devices have proven its time.
+func (q Quality) asCorrection() Quality {
+	q.Correction, q.Doubt = true, 0
 	return q
 }
 

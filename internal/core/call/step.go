@@ -92,17 +92,21 @@ type Verdict struct {
 // may, and their reports may differ.
 type Ended struct {
 	ID             invitation.ID
+	Serial         uint64 // see [protocol.Event.Serial]
+	ChannelID      string
 	Caller, Callee facts.Device // the name of the other side's device is "" if it is not known
 	End            protocol.CallEnd
 	// OneSided is set if the other side's device has not said that the call was answered. Either that device uses
 	// invitations only, it was lost together with its node, or this device has made the call up.
 	OneSided bool
+	Backing  protocol.Backing // with OneSided
 	// Recovered is set if the home has not seen the invitation, and knows the call only from the device.
 	Recovered bool
 	// Measured is set if a home has measured End.Talk. Otherwise devices have reported it.
 	Measured bool
-	// These four describe End.Talk; see [Quality].
+	// These five describe End.Talk; see [Quality].
 	Estimated   bool
+	Doubt       time.Duration
 	Correction  bool
 	Unconfirmed time.Duration
 	Media       protocol.MediaResult
@@ -120,6 +124,8 @@ type Ended struct {
 type Quality struct {
 	// Estimated is set unless somebody has ended the talk on purpose, and two devices were there until then.
 	Estimated bool
+	// Doubt is by how much an estimate may be too long.
+	Doubt time.Duration
 	// Correction is set if the event replaces an estimate with the same subject.
 	Correction bool
 	// Unconfirmed is the time beyond the talk time that only one device has reported.

@@ -111,6 +111,7 @@ func (l *leg) merge(s *Step, p *peer, e *Envelope) {
 	ordinary := l.ordinaryChange(p, e)
 
 	p.merge(s, e, l.endIn(in))
+	l.learnIdentity(p, in)
 	if in.NoOrders {
 		p.inquiries, p.inquireAt = 0, 0
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/call/standing"
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/sys/mono"
 )
 
@@ -47,7 +48,7 @@ func (l *leg) earnsTicket(s *Step) bool {
 
 // needsTicket reports whether the device has no recent ticket, although the home knows something newer.
 func (l *leg) needsTicket(s *Step) bool {
-	if s.reached(l.renewTicketAt(s)) {
+	if s.reached(l.renewTicketAt(s)) || s.reached(l.unpairedTicketAt(s)) {
 		return true
 	}
 	due := after(l.link.ticketAt, renewTicket)
@@ -76,7 +77,7 @@ func (h *Home) RenewTickets(s *Step) {
 	h.follow(s)
 	for _, l := range slices.Clone(h.legs) { // a copy, because update removes legs
 		switch {
-		case l.earnsTicket(s):
+		case l.earnsTicket(s), l.earnsUnpairedTicket(s):
 			l.link.viewDue = true
 			h.update(s, l)
 		case l.stage == ended && !l.cameEnded(): // a late hang-up may be from a call that goes on
@@ -102,6 +103,7 @@ func (l *leg) ticket(s *Step) string {
 		t.Rings = l.heldRings(s.Now)
 		return s.Sealer.Seal(*s.Config.Keys, l.holder(), &t)
 	}
+	t.Identity = l.identity
 	t.Marks = l.log.EncodeMarks(l.stayKey(), l.peers[0].stayKey())
 	t.Others = make([]ticket.Seat, len(l.peers))
 	for i := range l.peers {
@@ -137,7 +139,11 @@ func (l *leg) redeem(s *Step, text string) {
 	t, age := l.openTicket(s, text)
 	switch {
 	case t != nil && l.fits(t) && valid(s, t, age):
+	case l.group == nil && t != nil && t.Unpaired == l.link.peer:
+		l.redeemUnpaired(s, t, age)
+		return
 	case l.group == nil:
+		l.recallIdentity(s, ticket.Unverified(text))
 		return
 	case t != nil:
 		l.keepUnproven(t, true)
@@ -149,6 +155,7 @@ func (l *leg) redeem(s *Step, text string) {
 	o := &l.own
 	l.link.predatesNode = age > s.Now.Sub(s.NodeStart)
 	l.trust.permission, l.trust.proof = permitted, max(l.trust.proof, matched)
+	l.identity, l.trust.backing = t.Identity, protocol.ByTicket
 	talk := o.clock(s.Now)
 	if t.Group != nil { // the length of a stay is reported, too, and no other seat bounds it
 		talk = min(talk, t.Talk+age+ticketMargin)
@@ -225,7 +232,7 @@ func (l *leg) fits(t *ticket.Ticket) bool {
 	if l.group != nil {
 		return t.Group != nil
 	}
-	return t.Group == nil && t.Others[0].User == l.link.peer
+	return len(t.Others) > 0 && t.Others[0].User == l.link.peer
 }
 
 // valid reports whether a ticket has not expired. Its life counts from the last sign of another user, so a device

@@ -40,6 +40,7 @@ type trust struct {
 	metAt      Time // when this home first heard from the other side's latest home
 	permission permission
 	proof      proof
+	backing    protocol.Backing // see unpaired.go
 	paid       bool
 }
 

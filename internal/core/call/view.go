@@ -95,6 +95,8 @@ func (l *leg) show(s *Step, settled bool) {
 		if s.Room != nil {
 			v.Room = s.Room(l.charter().Room(), l.user(), s.Home.Profile())
 		}
+	} else if l.earnsUnpairedTicket(s) {
+		v.Ticket, k.hasUnpairedTicket = l.unpairedTicket(s), true
 	}
 	k.viewDue, k.viewAt = false, s.Now
 	k.endShown = showEnd

@@ -57,6 +57,23 @@ func (h *Home) MaxTalk(id invitation.ID) time.Duration {
 	return 0
 }
 
+// ChannelOf returns the channel id of an invitation to the device, or "" if this home does not have the invitation.
+func (h *Home) ChannelOf(id invitation.ID) string {
+	if c := h.find(id); c != nil && c.facts.Invite != nil {
+		return c.facts.Invite.ChannelID
+	}
+	return ""
+}
+
+// WasAccepted reports whether the home knows from the other side that an invitation from or to the device was accepted.
+func (h *Home) WasAccepted(id invitation.ID) bool {
+	if i, known := h.findOutgoing(id); known {
+		return h.outgoing[i].accepted
+	}
+	e, _ := h.tombstones.find(id)
+	return e.accepted || h.Accepted(id)
+}
+
 // ExpectsCall reports whether the device has sent this invitation to callee, and [Home.OpenCall] has not used it yet.
 func (h *Home) ExpectsCall(id invitation.ID, callee invitation.User) bool {
 	i, known := h.findOutgoing(id)

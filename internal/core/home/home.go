@@ -70,6 +70,7 @@ type outgoing struct {
 	// so it counts toward the home's limit of records until the invitation is removed.
 	reportedOnly   bool
 	sent           bool   // the device has sent or resumed the invitation, and has not only named it in a report
+	accepted       bool   // see [ToHome.Accepted]
 	byAPI          bool   // it counts toward the limits of the API
 	maxTalkSeconds uint32 // see [Home.MaxTalk]
 }
@@ -350,7 +351,7 @@ func (h *Home) dropClosed() {
 		}
 		c.clearUnanswered()
 		r := c.recipient()
-		h.remember(tombstone{id: c.id, end: r.End, reason: r.HomeReason, skipped: r.Skipped})
+		h.remember(tombstone{id: c.id, end: r.End, reason: r.HomeReason, skipped: r.Skipped, accepted: c.confirmed()})
 		return true
 	})
 }

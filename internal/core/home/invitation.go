@@ -321,6 +321,7 @@ func (v *Invitation) updateHome(s *Step) {
 	m := &ToHome{
 		ID: v.id, Device: v.caller.Device,
 		Live: n.live, AwaitsEnd: n.awaitsEnd, Done: n.done, Rejected: n.rejected,
+		Accepted: v.state.Outcome == invitation.Accepted,
 	}
 	switch {
 	case v.settled:

@@ -14,11 +14,11 @@ func (h *Home) FromInvitation(s *Step, m *ToHome) {
 		return
 	}
 	h.setLive(i, m.Live && !m.Done)
-	h.outgoing[i].awaitsEnd = m.AwaitsEnd
+	h.outgoing[i].awaitsEnd, h.outgoing[i].accepted = m.AwaitsEnd, m.Accepted
 	if m.Done {
 		h.outgoing = slices.Delete(h.outgoing, i, i+1)
 		if !m.Rejected {
-			h.remember(tombstone{id: m.ID, reason: m.Reason})
+			h.remember(tombstone{id: m.ID, reason: m.Reason, accepted: m.Accepted})
 		}
 	}
 	h.finish(s)

@@ -38,7 +38,7 @@ func (h *Home) canAddOutgoing() bool {
 		h.outgoing = slices.DeleteFunc(h.outgoing, func(o outgoing) bool {
 			over := !o.live && !o.awaitsEnd && !o.reportedOnly
 			if over {
-				h.remember(tombstone{id: o.id})
+				h.remember(tombstone{id: o.id, accepted: o.accepted})
 			}
 			return over
 		})

@@ -32,6 +32,8 @@ type View struct {
 	CutOff bool
 	// StoresOutcomes is set if the host answers each [Question]. Otherwise the machines ask none.
 	StoresOutcomes bool
+	// LacksSerials is set while a member is too old to keep the serial of a call.
+	LacksSerials bool
 	// ResumedAt is when the process was last resumed after a suspension of more than [MaxPause]; 0: never.
 	ResumedAt Time
 	// Reunions has a number for each member. It changes whenever that member may have lost this node and found it again,
@@ -155,6 +157,7 @@ type ToHome struct {
 	AwaitsEnd bool
 	Done      bool // the invitation was removed
 	Rejected  bool // with Done: the send was rejected
+	Accepted  bool // a device of the callee has accepted, and the caller has confirmed that
 	// Reason is set with Done. If a device of the callee reports the invitation later, that device gets this reason.
 	// NoReason stands for OUTCOME_FORGOTTEN.
 	Reason invitation.Reason

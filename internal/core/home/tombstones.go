@@ -19,7 +19,8 @@ type tombstone struct {
 	// invitation, see [ToHome.Reason].
 	reason invitation.Reason
 
-	skipped bool // the home has not shown it; the device may have seen it at another home
+	skipped  bool // the home has not shown it; the device may have seen it at another home
+	accepted bool // see [Home.WasAccepted]
 }
 
 // notice returns the outcome for a device that may have missed it. That is the outcome with which the home ended the

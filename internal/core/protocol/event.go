@@ -1,6 +1,8 @@
 package protocol
 
 import (
+	"crypto/sha256"
+	"encoding/binary"
 	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
@@ -42,7 +44,7 @@ type Event struct {
 	// outcome if nobody answered), and from the send to the outcome. A duration is 0 if its step did not happen.
 	SetUp, Ring, Total time.Duration
 	// Recovered is set if the node that accepted the send was lost. The durations were lost with it, and are 0. For
-	// call_ended it is set if the node has not seen the invitation.
+	// call_ended and member_left it is set if the node has not seen the invitation.
 	Recovered bool
 	// Replied is set for ended if a device had accepted or refused. CalleeDevice is empty if the caller then canceled.
 	Replied bool
@@ -58,11 +60,20 @@ type Event struct {
 	// the call or, if none did, the invitation that ended last.
 	GroupResult *GroupResult
 
-	// CallEnd is set for call_ended. Apart from it, that event has only the id, the time, the users and their devices.
+	// Serial tells apart the calls whose first invitations have the same id, because a device has used a key again. It is
+	// the wall clock of a node when the call began to ring, in ms since 1970. It is set for call_ended and wherever
+	// GroupCall is, and is 0 if the call has none.
+	Serial uint64
+
+	// CallEnd is set for call_ended. Apart from it, that event has only the ids, the time, the users and their devices.
 	// Like Content, its Text is "" if the deployment omits content from events.
 	CallEnd *CallEnd
 	// OneSided is set for a call_ended if only one device has said that the call was answered.
 	OneSided bool
+	// Backing says what supports the word of that one device.
+	Backing Backing
+	// Doubt is by how much an estimate may be too long, because a device may have died unnoticed before its end.
+	Doubt time.Duration
 	// Estimated is set for a call_ended unless the call was ended on purpose, and both devices have confirmed its time.
 	Estimated bool
 	// Correction is set for a call_ended that replaces an estimate.
@@ -81,7 +92,7 @@ type Event struct {
 	GroupCall *GroupCall
 	// Member is set for member_joined and member_left, whose ID, Caller and Callee are the same as in GroupCall. A
 	// member_left also has a CallEnd whose Talk is the length of the stay, and Estimated if that length is not exact. Its
-	// Correction, Media and Unconfirmed belong to [MemberChange.Together].
+	// Doubt, Correction, Media and Unconfirmed belong to [MemberChange.Together].
 	Member *MemberChange
 
 	// Team is set if the invitation belongs to a call to several users that only one of them can take.
@@ -99,6 +110,37 @@ type Event struct {
 // never begun. It tells a back end to release what it has reserved.
 func (e *Event) Unsent() bool {
 	return e.Kind == invitation.EventEnded && e.Outcome == invitation.Forgotten && e.Local == invitation.LocalIdle
+}
+
+// Call returns the id and the first users of the call that an event belongs to.
+func (e *Event) Call() GroupCall {
+	if e.GroupCall != nil {
+		return *e.GroupCall
+	}
+	return GroupCall{ID: e.ID, Caller: e.Caller, Callee: e.Callee}
+}
+
+// MayBeMadeUp reports whether only the word of one device shows that the call of a call_ended has taken place.
+func (e *Event) MayBeMadeUp() bool { return e.OneSided && e.Backing == Unbacked }
+
+// Backing is the evidence for a call that only one device has reported.
+type Backing uint8
+
+// The backings. Their numbers are part of the peer protocol and of the store's format.
+const (
+	Unbacked Backing = iota
+	ByAccept         // a node has seen both sides agree on the accept
+	ByTicket         // a ticket shows until when the other side was in the call
+)
+
+// RecordID returns the id of a call's record. A call without a serial keeps the id of its first invitation.
+func RecordID(call invitation.ID, serial uint64) invitation.ID {
+	if serial == 0 {
+		return call
+	}
+	sum := sha256.Sum256(binary.BigEndian.AppendUint64(call[:], serial))
+	copy(call[2:], sum[:]) // the first two bytes are the shard
+	return call
 }
 
 // GroupCall identifies a call with more than two users. The id alone does not, because any two devices can make up a

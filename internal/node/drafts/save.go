@@ -39,6 +39,8 @@ type written struct {
 
 // shape has the values of a draft that can change, apart from its times.
 type shape struct {
+	serial                            uint64
+	backing                           protocol.Backing
 	reason                            invitation.CallEndReason
 	media                             protocol.MediaResult
 	oneSided, group, talking, staying bool
@@ -57,6 +59,7 @@ func (s *Saver) summarize(d *saved.Draft) written {
 	w := written{
 		key: d.Key, talk: saved.TalkOf(e), stay: e.CallEnd.Talk, unconfirmed: e.Unconfirmed,
 		shape: shape{
+			serial: e.Serial, backing: e.Backing,
 			reason: e.CallEnd.Reason, media: e.Media, oneSided: e.OneSided, group: e.GroupCall != nil,
 			talking: d.Talking, staying: d.Staying, troubles: uint8(troubles), hearing: d.Hearing,
 		},

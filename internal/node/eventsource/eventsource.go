@@ -126,6 +126,7 @@ func (s *Source) Happened(kind invitation.EventKind, stage homes.Stage, final bo
 	if terms.Adds != nil {
 		if g := ticket.ParseGroup(terms.Adds.Seats); g != nil {
 			e.GroupCall = &protocol.GroupCall{ID: g.ID, Caller: g.Caller, Callee: g.Callee}
+			e.Serial = g.Serial
 		}
 	}
 	if r := outcomes.RosterOf(terms); r != nil {
@@ -176,7 +177,8 @@ func (s *Source) callEvent(c *call.Ended) *protocol.Event {
 	e := &protocol.Event{
 		Kind: invitation.EventCallEnded, ID: c.ID, At: s.config.WallClock().UnixMicro(),
 		Caller: c.Caller.User, CallerDevice: c.Caller.Name, Callee: c.Callee.User, CalleeDevice: c.Callee.Name,
-		CallEnd: s.shownEnd(c.End), OneSided: c.OneSided, Recovered: c.Recovered,
+		CallEnd: s.shownEnd(c.End), OneSided: c.OneSided, Backing: c.Backing, Recovered: c.Recovered,
+		Serial: c.Serial, ChannelID: c.ChannelID, Doubt: c.Doubt,
 		Estimated: c.Estimated, Correction: c.Correction, Unconfirmed: c.Unconfirmed, Media: c.Media,
 		CallerQuality: c.CallerQuality, CalleeQuality: c.CalleeQuality,
 		CallerMediaTime: c.CallerMediaTime, CalleeMediaTime: c.CalleeMediaTime,
@@ -198,7 +200,7 @@ func (s *Source) memberEvent(m *call.MemberEvent) *protocol.Event {
 	c := &m.Call
 	e := &protocol.Event{
 		Kind: invitation.EventMemberJoined, ID: c.ID, At: s.config.WallClock().UnixMicro(), Caller: c.Caller,
-		Callee: c.Callee, ChannelID: c.ChannelID, Video: c.Video,
+		Callee: c.Callee, ChannelID: c.ChannelID, Video: c.Video, Serial: c.Serial,
 		GroupCall: &protocol.GroupCall{ID: c.ID, Caller: c.Caller, Callee: c.Callee},
 		Member: &protocol.MemberChange{
 			User: m.Member.User, Device: m.Member.Name, Name: m.Name, Stay: m.Stay, Invitation: m.Invitation,
@@ -208,6 +210,7 @@ func (s *Source) memberEvent(m *call.MemberEvent) *protocol.Event {
 	if m.End != nil {
 		e.Kind, e.Media = invitation.EventMemberLeft, m.Quality.Media
 		e.CallEnd, e.Estimated = s.shownEnd(*m.End), m.Estimated
+		e.Doubt, e.Recovered = m.Quality.Doubt, m.Recovered
 		e.Correction, e.Unconfirmed = m.Quality.Correction, m.Quality.Unconfirmed
 		e.Member.Together = &protocol.Together{Talk: m.Together, Estimated: m.Quality.Estimated}
 		e.Member.Quality, e.Member.MediaTime = m.MediaQuality, m.MediaTime

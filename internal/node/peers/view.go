@@ -125,6 +125,7 @@ func (p *Peers) updateHomes() { p.config.Homes.SetView(p.homesView(p.last)) }
 func (p *Peers) homesView(v cluster.View) home.View {
 	cutOff := p.cutOff.Load()
 	view := home.View{Self: p.config.Self, Quiet: cutOff, CutOff: cutOff, Reunions: p.reunions.numbers}
+	view.LacksSerials = !v.AllSupport(cluster.FeatureSerials)
 	byName := make(map[string]facts.Member, len(v.Members))
 	for _, o := range v.Members {
 		byName[o.Name] = facts.NewMember(o.Name, o.Boot)

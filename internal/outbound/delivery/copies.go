@@ -75,9 +75,12 @@ func isCopied(e *protocol.Event) bool {
 // own, because a device can forge it and it must not replace the real one.
 func copyID(e *protocol.Event) invitation.ID {
 	id := e.ID
+	if e.Kind == invitation.EventCallEnded {
+		id = protocol.RecordID(id, e.Serial)
+	}
 	switch {
 	case e.Member != nil:
-		id = stayID(e)
+		id = stayID(e, e.Member.User, e.Member.Stay)
 		id[idBytes-1] ^= byte(e.Kind)
 	case e.OneSided:
 		id[idBytes-1] ^= 2

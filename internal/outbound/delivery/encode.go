@@ -54,6 +54,10 @@ func (c *Settings) encodeLate(e *protocol.Event, spent time.Duration) events.Enc
 		setCallees(d, e.GroupResult)
 		revision = groupRevision(d)
 	case invitation.EventCallEnded:
+		d.RecordID = protocol.RecordID(e.ID, e.Serial).String()
+		if e.Serial != 0 {
+			m.ID += "." + d.RecordID
+		}
 		setCallEnd(d, e)
 		revision = callRevision(d)
 	case invitation.EventMemberJoined, invitation.EventMemberLeft:
@@ -101,8 +105,12 @@ func setCallEnd(d *events.Data, e *protocol.Event) {
 	d.Text, d.OneSided = e.CallEnd.Text, e.OneSided
 	d.Estimated, d.Correction, d.TimeLimit = e.Estimated, e.Correction, e.CallEnd.TimeLimit
 	d.UnconfirmedMs = e.Unconfirmed.Milliseconds()
-	d.NoMedia = e.CallEnd.NoMedia
+	d.NoMedia, d.Bills = e.CallEnd.NoMedia, billsOf(e)
 	d.CallerMediaMs, d.CalleeMediaMs = optionalMs(e.CallerMediaTime), optionalMs(e.CalleeMediaTime)
+	if e.MayBeMadeUp() && e.Recovered { // such an event may lack the serial, so no better one replaces it
+		d.TalkMs, d.UnconfirmedMs = new(int64(0)), d.UnconfirmedMs+*d.TalkMs
+		d.CallerMediaMs, d.CalleeMediaMs = nil, nil
+	}
 	d.CallerQuality, d.CalleeQuality = qualityData(e.CallerQuality), qualityData(e.CalleeQuality)
 	if e.Media != protocol.MediaResultUnknown {
 		d.Media = e.Media.String()
@@ -152,14 +160,9 @@ func endedRevision(d *events.Data) string {
 	return hash(b)
 }
 
-// callRevision is endedRevision for a call_ended event. Two exact events are duplicates, whereas an estimate must not
-// hide a better event.
+// callRevision is endedRevision for a call_ended event. It covers the rank, so that no event hides a better one.
 func callRevision(d *events.Data) string {
-	b := fmt.Appendf(nil, "%s %s %t", d.Reason, d.EndedBy, d.OneSided)
-	if d.Estimated || d.Correction {
-		b = fmt.Appendf(b, " %t %t %d", d.Estimated, d.Correction, *d.TalkMs)
-	}
-	return hash(b)
+	return hash(fmt.Appendf(nil, "%s %s %t %t %d", d.Reason, d.EndedBy, d.OneSided, d.Bills != nil, d.Rank))
 }
 
 // groupRevision is endedRevision for a group_ended event. It hashes the fields below as they appear in the body, each

@@ -1,30 +1,21 @@
 package delivery
 
 import (
-	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
 
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
-	"github.com/ringfleet/ringfleet/invitation"
 )
-
-// stayID identifies the stay that an event is about. It covers the call's first users, so that a call with a made-up id
-// cannot replace the events of the real call.
-func stayID(e *protocol.Event) (id invitation.ID) {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%s\n%s\n%s\n%s\n%d", e.ID, e.Caller, e.Callee, e.Member.User, e.Member.Stay))
-	copy(id[:], sum[:])
-	return id
-}
 
 // setMember completes a member_joined or member_left event.
 func setMember(m *events.Message, e *protocol.Event) {
 	if e.Member == nil {
 		return
 	}
-	d, member, stay := &m.Data, e.Member, stayID(e)
+	d, member, stay := &m.Data, e.Member, stayID(e, e.Member.User, e.Member.Stay)
 	m.ID += "." + hex.EncodeToString(stay[:])
+	d.RecordID = protocol.RecordID(e.ID, e.Serial).String()
 	d.Member, d.MemberDevice, d.MemberName = string(member.User), string(member.Device), member.Name
 	d.Stay, d.Removed, d.Last = &member.Stay, member.Removed, member.Last
 	d.MemberQuality, d.MemberMediaMs = qualityData(member.Quality), optionalMs(member.MediaTime)
@@ -47,5 +38,5 @@ func memberRevision(e *protocol.Event) string {
 	if t := e.Member.Together; t != nil {
 		b = fmt.Appendf(b, " %d %t %t", t.Talk.Milliseconds(), t.Estimated, e.Correction)
 	}
-	return hash(b)
+	return hash(fmt.Append(b, e.Doubt))
 }

@@ -8,16 +8,30 @@ import (
 )
 
 // A rank has a class in its upper bits, and below that a time or a length in milliseconds, which decides within the
-// class. Back ends store ranks, so the rank of an event must be the same in all later versions.
+// class. Back ends store ranks, so a later version must place its ranks among the existing ones.
 const (
 	detailBits = 46 // enough for 2,000 years; with 7 bits for the class, a rank stays below 2^53
 	maxDetail  = 1<<detailBits - 1
+
+	// Earlier releases have used the lower halves of these classes for estimates, and higher classes for exact times. So
+	// an event with a score never outranks an exact time of such a release.
+	callClass, stayClass = 21, 1
+	scoreBase            = 1<<(detailBits-1) + 1<<20
+)
+
+// The score of a record is the talk time in milliseconds that is certain, with these additions. An exact time can be off
+// by 2 s, so they add up to no more than that. A device that reports its call again can take back no more.
+const (
+	ExactScore      = 1_000
+	HungUpScore     = 900
+	LoggedOutScore  = 450
+	CorrectionScore = 100
 )
 
 // Rank returns the [events.Data.Rank] of an event, or 0 if the event is not final.
 //
 // Of two ended events the stronger outcome wins, and then the later event. Of two group_ended or member_joined events
-// the later event wins. callRank and stayRank weigh the fields of call_ended and member_left.
+// the later event wins. Of two call_ended or member_left events the higher score wins.
 func Rank(e *protocol.Event) int64 {
 	switch {
 	case !isFinal(e):
@@ -27,33 +41,44 @@ func Rank(e *protocol.Event) int64 {
 	case e.CallEnd == nil: // group_ended or member_joined
 		return rank(0, e.At/1_000)
 	case e.Member != nil:
-		return stayRank(e)
+		return rank(stayClass, scoreBase+score(e))
 	}
 	return callRank(e)
 }
 
 func rank(class, detail int64) int64 { return (class+1)<<detailBits | min(max(detail, 0), maxDetail) }
 
+// callRank returns the rank of a call_ended, or of a bill.
 func callRank(e *protocol.Event) int64 {
-	const twoSided, hungUp, loggedOut, exact, corrected = 16, 8, 4, 2, 1
-	reason := e.CallEnd.Reason
-	class := weight(!e.OneSided, twoSided) +
-		weight(reason == invitation.CallHungUp, hungUp) +
-		weight(reason == invitation.CallLoggedOut, loggedOut) +
-		weight(!e.Estimated && reason != invitation.CallLost, exact) + // older nodes have not marked a loss
-		weight(e.Correction, corrected)
-	if e.Estimated && !e.OneSided {
-		return rank(class, e.CallEnd.Talk.Milliseconds())
+	if !e.OneSided || e.Backing == protocol.ByTicket {
+		return rank(callClass, scoreBase+score(e))
 	}
-	// The earlier event wins, so that a device cannot change a record by reporting its call again.
+	// The other side has confirmed no time. So the earlier event wins, and a device cannot change a record by reporting
+	// its call again.
+	const backed, hungUp, loggedOut, corrected = 8, 4, 2, 1
+	class := weight(!e.MayBeMadeUp(), backed) +
+		weight(e.CallEnd.Reason == invitation.CallHungUp, hungUp) +
+		weight(e.CallEnd.Reason == invitation.CallLoggedOut, loggedOut) +
+		weight(e.Correction, corrected)
 	return rank(class, maxDetail-cmp.Or(e.Decided, e.At)/1_000)
 }
 
-func stayRank(e *protocol.Event) int64 {
-	const exact, corrected = 2, 1
-	// A node of an earlier release reports only the length of the stay.
-	t := cmp.Or(e.Member.Together, &protocol.Together{Talk: e.CallEnd.Talk, Estimated: e.Estimated})
-	return rank(max(weight(!t.Estimated, exact), weight(e.Correction, corrected)), t.Talk.Milliseconds())
+func score(e *protocol.Event) int64 {
+	t := talkOf(e)
+	return (t.Talk - e.Doubt).Milliseconds() +
+		weight(!t.Estimated, ExactScore) +
+		weight(e.CallEnd.Reason == invitation.CallHungUp, HungUpScore) +
+		weight(e.CallEnd.Reason == invitation.CallLoggedOut, LoggedOutScore) +
+		weight(e.Correction, CorrectionScore)
+}
+
+// talkOf returns the talk time of a call_ended or member_left. A stored event of an earlier release may have only the
+// length of the stay, and may not be marked as an estimate although it is a loss.
+func talkOf(e *protocol.Event) protocol.Together {
+	if e.Member != nil {
+		return *cmp.Or(e.Member.Together, &protocol.Together{Talk: e.CallEnd.Talk, Estimated: e.Estimated})
+	}
+	return protocol.Together{Talk: e.CallEnd.Talk, Estimated: e.Estimated || e.CallEnd.Reason == invitation.CallLost}
 }
 
 func weight(applies bool, value int64) int64 {

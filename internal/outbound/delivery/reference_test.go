@@ -62,6 +62,7 @@ var jsonTypes = map[string]string{
 	"int,string":   "integer in a string",
 	"Data":         "[object](#in-every-event)",
 	"QualityData":  "[object](#a-summary-of-quality)",
+	"[]Bill":       "[list of objects](#an-entry-of-bills)",
 	"[]CalleeData": "[list of objects](#an-entry-of-callees)",
 }
 
@@ -186,6 +187,8 @@ func referencePage(t *testing.T) string {
 		}
 		section("`"+kind+"`", "Besides the fields in "+shared+",\n`data` can have these fields.", fieldsIn(data, kind))
 	}
+	section("An entry of `bills`", "[Billing](events.md#billing) says how to store these entries.",
+		readFields(t, "event.go", "Bill"))
 	section("An entry of `callees`", "A `group_ended` event has one entry for each user who was called.",
 		readFields(t, "event.go", "CalleeData"))
 	section("A summary of quality", "Each app reports [a summary of its media](../apps/quality.md#the-summary).",

@@ -79,6 +79,7 @@ func eventMessage(e *protocol.Undelivered) *peerpb.Event {
 		CallerQuality: wire.EncodeQuality(e.CallerQuality), CalleeQuality: wire.EncodeQuality(e.CalleeQuality),
 		Team: e.Team, Others: uint32(e.Others), MemberHashes: e.MemberHashes, ReturnReason: string(e.ReturnReason),
 		CallerMediaUs: optionalMicroseconds(e.CallerMediaTime), CalleeMediaUs: optionalMicroseconds(e.CalleeMediaTime),
+		Serial: e.Serial, Backing: uint32(e.Backing), DoubtUs: microseconds(e.Doubt),
 	}
 	if c := e.GroupCall; c != nil {
 		p.GroupCall = &peerpb.EventCall{Id: c.ID[:], Caller: string(c.Caller), Callee: string(c.Callee)}
@@ -157,7 +158,8 @@ func event(p *peerpb.Event) (*protocol.Undelivered, error) {
 	e.Team, e.MemberHashes = p.GetTeam(), p.GetMemberHashes()
 	e.Others = int(min(p.GetOthers(), invitation.MaxRoster))
 	e.ReturnReason = invitation.ReturnReason(p.GetReturnReason())
-	var errs [11]error
+	e.Serial, e.Doubt = p.GetSerial(), duration(p.GetDoubtUs())
+	var errs [12]error
 	e.Kind, errs[0] = enum[invitation.EventKind](p.GetKind(), invitation.EventKinds, "event")
 	e.ID, errs[1] = parseID(p.GetInvitationId())
 	e.Remote, errs[2] = enum[invitation.RemoteState](p.GetRemote(), invitation.RemoteStates, "remote state")
@@ -167,6 +169,7 @@ func event(p *peerpb.Event) (*protocol.Undelivered, error) {
 	e.Reason, errs[6] = code[invitation.Reason](p.GetReason(), "reason")
 	e.CallEnd, errs[7] = legEndOf(p.GetCallEnd())
 	e.Media, errs[8] = code[protocol.MediaResult](p.GetMedia(), "media")
+	e.Backing, errs[11] = code[protocol.Backing](p.GetBacking(), "backing")
 	if c := p.GetGroupCall(); c != nil {
 		e.GroupCall = &protocol.GroupCall{Caller: invitation.User(c.GetCaller()), Callee: invitation.User(c.GetCallee())}
 		e.GroupCall.ID, errs[9] = parseID(c.GetId())

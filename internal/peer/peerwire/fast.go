@@ -146,7 +146,7 @@ func legSyncIsUTF8(s *peerpb.LegSync) bool {
 		}
 	}
 	return seatIsUTF8(s.GetOwn()) && seatIsUTF8(s.GetYours()) && groupIsUTF8(s.GetGroup()) &&
-		allUTF8(s.GetEnd().GetText(), s.GetYourEnd().GetText())
+		allUTF8(s.GetEnd().GetText(), s.GetYourEnd().GetText(), s.GetChannelId())
 }
 
 func seatIsUTF8(s *peerpb.CallSeat) bool {

@@ -18,12 +18,12 @@ import (
 
 const (
 	draftKey     = "subject, writer"
-	draftColumns = draftKey + ", cluster_name, run, taken_at, closed_at, talking, staying, hearing, users, event"
+	draftColumns = draftKey + ", cluster_name, run, taken_at, closed_at, talking, staying, hearing, users, event, call_serial"
 
 	upsertDraft = `INSERT INTO ringfleet_drafts (` + draftColumns + `) VALUES {rows}
 		ON CONFLICT (` + draftKey + `) DO UPDATE SET taken_at = excluded.taken_at, closed_at = 0,
 			talking = excluded.talking, staying = excluded.staying, hearing = excluded.hearing,
-			users = excluded.users, event = excluded.event`
+			users = excluded.users, event = excluded.event, call_serial = excluded.call_serial`
 
 	// closeDrafts stops the times of drafts at the last heartbeat of their run. A further condition follows.
 	closeDrafts = `UPDATE ringfleet_drafts AS d SET closed_at = coalesce((SELECT seen_at FROM ringfleet_runs AS r
@@ -69,7 +69,8 @@ func (d Drafts) Put(ctx context.Context, drafts []saved.Draft) error {
 		for _, draft := range drafts {
 			if !erased.coversEvent(draft.Event) {
 				rows.add(draft.Key, draft.Key.Subject, draft.Key.Writer, d.run.Cluster, d.run.Node, toColumn(draft.Taken), 0,
-					draft.Talking, draft.Staying, int(draft.Hearing), usersColumn(draft.Event), encodeEvent(draft.Event))
+					draft.Talking, draft.Staying, int(draft.Hearing), usersColumn(draft.Event), encodeEvent(draft.Event),
+					int64(draft.Event.Serial))
 			}
 		}
 		_, err = tx.ExecContext(ctx, insertRun+"NOTHING", d.run.Cluster, d.run.Node, toColumn(drafts[0].Taken))
@@ -157,23 +158,22 @@ func (d Drafts) converter(ctx context.Context) (func(time.Time) int64, error) {
 	return func(t time.Time) int64 { return clock.Add(t.Sub(now)).UnixMilli() }, err
 }
 
-// isCertain reports whether a recorded end proves that its subject is over. A lost member may come back, and a single
-// device may lie.
-func isCertain(reason invitation.CallEndReason, oneSided bool) bool {
-	return reason != invitation.CallLost && !oneSided
-}
-
-// deleteEndedDrafts deletes the drafts that some events have made needless.
+// deleteEndedDrafts deletes the drafts that some events have made needless. A lost member may come back, a single
+// device may lie, and two devices may show old tickets to a node that has not seen their call. After such ends the
+// drafts stay until settle.go compares the times.
 func deleteEndedDrafts(ctx context.Context, tx *sql.Tx, events []*protocol.Event) error {
-	var subjects []string
-	for _, e := range events {
-		if e.CallEnd != nil && isCertain(e.CallEnd.Reason, e.OneSided) {
-			subjects = append(subjects, saved.SubjectOf(e))
-		}
+	isOpen := func(e *protocol.Event) bool {
+		return e.CallEnd == nil || e.Recovered || e.OneSided || e.CallEnd.Reason == invitation.CallLost
 	}
-	for chunk := range slices.Chunk(subjects, maxBatchRows) {
+	for chunk := range slices.Chunk(slices.DeleteFunc(slices.Clone(events), isOpen), maxBatchRows) {
+		var subjects []string
+		serials := []int64{0}
+		for _, e := range chunk {
+			subjects, serials = append(subjects, saved.SubjectOf(e)), append(serials, int64(e.Serial))
+		}
 		var args arguments
-		statement := `DELETE FROM ringfleet_drafts WHERE subject IN (` + args.addTexts(chunk) + `)`
+		statement := fmt.Sprintf(`DELETE FROM ringfleet_drafts WHERE subject IN (%s) AND call_serial IN (%s)`,
+			args.addTexts(subjects), numbers(serials))
 		if _, err := tx.ExecContext(ctx, statement, args...); err != nil {
 			return err
 		}

@@ -20,7 +20,7 @@ import (
 const (
 	stayKey     = "call_id, call_hash, user_hash, stay"
 	stayColumns = stayKey + `, ended_at, talk_ms, reason, by_backend, was_last, time_limit, estimated, corrected,
-		unconfirmed_ms, media, quality, met, no_media, media_ms`
+		unconfirmed_ms, media, quality, met, no_media, media_ms, call_serial, doubt_ms`
 )
 
 // callHash identifies a group call, which its id alone does not.
@@ -71,16 +71,19 @@ type historyRow struct {
 	hasStays               bool
 }
 
-// An exact time wins against an estimate, then a corrected estimate, and then the longer time.
-const upsertStay = `INSERT INTO ringfleet_stays AS s (` + stayColumns + `) VALUES {rows}
+func stayScore(row string) string {
+	return scoreOf(row, row+".reason", "NOT "+row+".estimated", row+".corrected")
+}
+
+var upsertStay = `INSERT INTO ringfleet_stays AS s (` + stayColumns + `) VALUES {rows}
 	ON CONFLICT (` + stayKey + `) DO UPDATE SET ended_at = excluded.ended_at, talk_ms = excluded.talk_ms,
 		reason = excluded.reason, by_backend = excluded.by_backend, was_last = excluded.was_last,
 		time_limit = excluded.time_limit, estimated = excluded.estimated, corrected = excluded.corrected,
 		unconfirmed_ms = excluded.unconfirmed_ms, media = excluded.media,
-		no_media = excluded.no_media, media_ms = excluded.media_ms,
+		no_media = excluded.no_media, media_ms = excluded.media_ms, doubt_ms = excluded.doubt_ms,
+		call_serial = coalesce(nullif(excluded.call_serial, 0), s.call_serial),
 		quality = coalesce(nullif(excluded.quality, ''), s.quality), met = coalesce(nullif(excluded.met, ''), s.met)
-	WHERE (NOT excluded.estimated, excluded.estimated AND excluded.corrected, excluded.talk_ms) >
-		(NOT s.estimated, s.estimated AND s.corrected, s.talk_ms)`
+	WHERE ` + stayScore("excluded") + ` > ` + stayScore("s")
 
 // stayRows returns the rows for upsertStay.
 func stayRows(events []*protocol.Event, erased erasures) *batch[callUser] {
@@ -96,9 +99,10 @@ func stayRows(events []*protocol.Event, erased erasures) *batch[callUser] {
 		}
 		// A node of an earlier release reports only the length of the stay.
 		t := cmp.Or(m.Together, &protocol.Together{Talk: end.Talk, Estimated: e.Estimated})
-		rows.add(key, e.GroupCall.ID.String(), key.call, key.user, int64(m.Stay), millisOf(e), t.Talk.Milliseconds(),
+		rows.add(key, e.GroupCall.ID.String(), key.call, key.user, storedStay(e), millisOf(e), t.Talk.Milliseconds(),
 			int(end.Reason), end.By == 0, m.Last, end.TimeLimit, t.Estimated, e.Correction, e.Unconfirmed.Milliseconds(),
-			int(e.Media), qualityText(m.Quality), storable(erased.memberHashes(e)), end.NoMedia, mediaColumn(m.MediaTime))
+			int(e.Media), qualityText(m.Quality), storable(erased.memberHashes(e)), end.NoMedia, mediaColumn(m.MediaTime),
+			int64(e.Serial), e.Doubt.Milliseconds())
 	}
 	return rows
 }
@@ -109,7 +113,7 @@ type callUser struct{ call, user string }
 // attendance is the sum of a user's stays, with the end of the latest stay.
 type attendance struct {
 	end                        protocol.CallEnd // without By
-	endedAt                    int64
+	endedAt, serial            int64
 	unconfirmed                time.Duration
 	media                      protocol.MediaResult
 	mediaTime                  *time.Duration
@@ -121,7 +125,7 @@ type attendance struct {
 // selectAttendances has a placeholder for the ids. The media has connected if it did in any stay.
 var selectAttendances = fmt.Sprintf(`SELECT call_hash, user_hash, ended_at, total_ms, reason, by_backend, was_last,
 		time_limit, estimates > 0, total_unconfirmed_ms, CASE WHEN connected > 0 THEN %[1]d ELSE media END, qualities,
-		all_met, no_media, total_media_ms
+		all_met, no_media, total_media_ms, call_serial
 	FROM (SELECT *, CAST(sum(talk_ms) OVER w AS BIGINT) AS total_ms, max(stay) OVER w AS latest,
 			count(*) FILTER (WHERE estimated) OVER w AS estimates,
 			CAST(sum(unconfirmed_ms) OVER w AS BIGINT) AS total_unconfirmed_ms,
@@ -158,7 +162,7 @@ func (s *Store) attendances(ctx context.Context, page []historyRow) (map[callUse
 		var talk, unconfirmed int64
 		var mediaTime sql.NullInt64
 		err = rows.Scan(&key.call, &key.user, &a.endedAt, &talk, &a.end.Reason, &a.byBackend, &a.last, &a.end.TimeLimit,
-			&a.estimated, &unconfirmed, &a.media, &a.qualities, &a.met, &a.end.NoMedia, &mediaTime)
+			&a.estimated, &unconfirmed, &a.media, &a.qualities, &a.met, &a.end.NoMedia, &mediaTime, &a.serial)
 		a.unconfirmed = time.Duration(unconfirmed) * time.Millisecond
 		a.end.Talk = time.Duration(talk) * time.Millisecond
 		a.mediaTime = mediaTimeOf(mediaTime, a.end.Talk)
@@ -197,7 +201,9 @@ func (r *historyRow) addStays(found map[callUser]attendance, viewer invitation.U
 		default:
 			a.end.By = own
 		}
-		if r.CallID = cmp.Or(r.CallID, r.ID); user == viewer {
+		r.CallID = cmp.Or(r.CallID, r.ID)
+		r.RecordID = protocol.RecordID(r.CallID, uint64(a.serial))
+		if user == viewer {
 			r.Call, r.CallEnded = &a.end, fromMillis(a.endedAt)
 			r.Estimated, r.Unconfirmed = a.estimated, a.unconfirmed
 			r.Media = a.media

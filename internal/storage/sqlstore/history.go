@@ -49,6 +49,9 @@ type Record struct {
 	// Merged means that the caller gave this call up for a crossing call of the callee, which has its own record.
 	Merged bool
 
+	// RecordID is the id of the answered call, as in its events. It is zero until the call has a time.
+	RecordID invitation.ID
+
 	// These fields belong to Call. [protocol.Event] describes them.
 	Estimated   bool
 	Unconfirmed time.Duration
@@ -114,7 +117,7 @@ var historyColumns = `invitation, caller, callee, ended_at, caller_device, calle
 	outcome, local_state, local_error, reason, unanswered, sent_at, ring_ms,
 	call_ended_at, call_reason, call_ended_by, call_one_sided, talk_ms,
 	call_estimated, call_time_limit, unconfirmed_ms, call_media, caller_quality, callee_quality,
-	call_no_media, caller_media_ms, callee_media_ms,
+	call_no_media, caller_media_ms, callee_media_ms, call_serial,
 	caller_name, caller_picture, callee_name, callee_picture, video, team, ` + isMerged + ` AS merged, ` + groupColumns
 
 // History returns the records that q selects, the newest first.
@@ -209,7 +212,7 @@ func (q Query) sql(d Dialect, exceptCallers []string) (query string, args argume
 
 func scanRecord(rows *sql.Rows) (r historyRow, err error) {
 	var id, callID, callerQuality, calleeQuality string
-	var ended, sent, ring, callEnded, talk, unconfirmed int64
+	var ended, sent, ring, callEnded, talk, unconfirmed, serial int64
 	var call protocol.CallEnd
 	var oneSided, estimated bool
 	var media protocol.MediaResult
@@ -217,9 +220,12 @@ func scanRecord(rows *sql.Rows) (r historyRow, err error) {
 	err = rows.Scan(&id, &r.Caller, &r.Callee, &ended, &r.CallerDevice, &r.CalleeDevice, &r.ChannelID, &r.Group,
 		&r.Outcome, &r.Local, &r.LocalCode, &r.Reason, &r.Unanswered, &sent, &ring,
 		&callEnded, &call.Reason, &call.By, &oneSided, &talk, &estimated, &call.TimeLimit, &unconfirmed, &media,
-		&callerQuality, &calleeQuality, &call.NoMedia, &callerMedia, &calleeMedia,
+		&callerQuality, &calleeQuality, &call.NoMedia, &callerMedia, &calleeMedia, &serial,
 		&r.CallerProfile.Name, &r.CallerProfile.Picture, &r.CalleeProfile.Name, &r.CalleeProfile.Picture,
 		&r.Video, &r.Team, &r.Merged, &callID, &r.callHash, &r.members, &r.callerMain, &r.calleeMain, &r.hasStays)
+	if err == nil {
+		r.ID, err = invitation.ParseID(id)
+	}
 	if err == nil && callID != "" {
 		r.CallID, err = invitation.ParseID(callID)
 	}
@@ -230,17 +236,17 @@ func scanRecord(rows *sql.Rows) (r historyRow, err error) {
 	if callEnded != 0 && (!oneSided || r.Outcome == invitation.Accepted) {
 		call.Talk = time.Duration(talk) * time.Millisecond
 		r.Call, r.CallEnded = &call, fromMillis(callEnded)
+		r.RecordID = protocol.RecordID(r.ID, uint64(serial))
 		r.Estimated, r.Unconfirmed, r.Media = estimated, time.Duration(unconfirmed)*time.Millisecond, media
 		r.CallerQuality, r.CalleeQuality = parseQuality(callerQuality), parseQuality(calleeQuality)
 		r.CallerMediaTime, r.CalleeMediaTime = mediaTimeOf(callerMedia, call.Talk), mediaTimeOf(calleeMedia, call.Talk)
 	}
-	r.ID, err = invitation.ParseID(id)
-	return r, err
+	return r, nil
 }
 
 // AddEvents adds the events ended, call_ended, member_joined and member_left to the history in one transaction, and
-// ignores other kinds. Events may repeat and come in any order, except that a member_joined, and a call_ended with
-// OneSided and Recovered, are ignored before their ended. A node with a HistoryRetention calls it.
+// ignores other kinds. Events may repeat and come in any order, except that a member_joined, and a call_ended that is
+// Recovered and may be made up, are ignored before their ended. A node with a HistoryRetention calls it.
 func (s *Store) AddEvents(ctx context.Context, events []*protocol.Event) error {
 	if len(events) == 0 {
 		return nil
@@ -259,6 +265,14 @@ func (s *Store) AddEvents(ctx context.Context, events []*protocol.Event) error {
 		if err := s.config.Dialect.acquire(ctx, tx, revisionLocks(events)...); err != nil {
 			return err
 		}
+		if err := deleteEndedDrafts(ctx, tx, events); err != nil {
+			return err
+		}
+		owners, err := s.lockRows(ctx, tx, events)
+		if err != nil {
+			return err
+		}
+		events, taken := owners.separateCalls(events)
 		var ended, calls, claims batch[invitation.ID]
 		for _, e := range events {
 			switch e = erased.apply(e); {
@@ -266,7 +280,7 @@ func (s *Store) AddEvents(ctx context.Context, events []*protocol.Event) error {
 			case e.Kind == invitation.EventEnded:
 				ended.add(e.ID, outcomeRow(e)...)
 			case e.Kind != invitation.EventCallEnded || e.CallEnd == nil || e.GroupCall != nil:
-			case e.OneSided && e.Recovered:
+			case e.MayBeMadeUp() && e.Recovered:
 				claims.add(e.ID, claimRow(e)...)
 			default:
 				calls.add(e.ID, callRow(e)...)
@@ -275,13 +289,13 @@ func (s *Store) AddEvents(ctx context.Context, events []*protocol.Event) error {
 		if err := ended.write(ctx, tx, s.config.Dialect, upsertOutcome); err != nil {
 			return err
 		}
+		if err := taken.write(ctx, tx, s.config.Dialect, takeRow); err != nil {
+			return err
+		}
 		if err := calls.write(ctx, tx, s.config.Dialect, upsertCall); err != nil {
 			return err
 		}
 		if err := stayRows(events, erased).write(ctx, tx, s.config.Dialect, upsertStay); err != nil {
-			return err
-		}
-		if err := deleteEndedDrafts(ctx, tx, events); err != nil {
 			return err
 		}
 		if err := claims.write(ctx, tx, s.config.Dialect, updateClaim); err != nil {
@@ -354,34 +368,48 @@ func outcomeRow(e *protocol.Event) []any {
 	}, groupValues(e)...)
 }
 
-// callRank is an expression that orders the ends of one call. One device cannot overrule what both devices have
-// reported. Apart from that, a hang-up outranks a logout, and a logout outranks a node's guess of a loss.
-func callRank(row string) string {
-	return fmt.Sprintf(`(CASE WHEN %[1]s.call_one_sided THEN 0 ELSE 3 END +
-		CASE %[1]s.call_reason WHEN %[2]d THEN 2 WHEN %[3]d THEN 1 ELSE 0 END)`,
-		row, invitation.CallHungUp, invitation.CallLoggedOut)
+// reasonScore is an expression for the part of a score that a reason adds; see [delivery.Rank].
+func reasonScore(column string) string {
+	return fmt.Sprintf("CASE %s WHEN %d THEN %d WHEN %d THEN %d ELSE 0 END",
+		column, invitation.CallHungUp, delivery.HungUpScore, invitation.CallLoggedOut, delivery.LoggedOutScore)
 }
 
-// callOrder is a row value that orders the ends of one call completely. After callRank come an exact time, a
-// correction, the longer estimate, and the earlier event. A loss is an estimate even if an older node has not marked
-// it. The length of a one-sided end does not count, because one device must not lengthen a record.
+// scoreOf is an expression for the score of a row. The other arguments are the conditions of the additions.
+func scoreOf(row, reason, exact, corrected string) string {
+	add := func(condition string, score int) string {
+		return fmt.Sprintf(" + CASE WHEN %s THEN %d ELSE 0 END", condition, score)
+	}
+	return row + ".talk_ms - " + row + ".doubt_ms + " + reasonScore(reason) +
+		add(exact, delivery.ExactScore) + add(corrected, delivery.CorrectionScore)
+}
+
+// hasScore is the condition that both sides have confirmed some of the time of a call.
+func hasScore(row string) string {
+	return fmt.Sprintf("(NOT %[1]s.call_one_sided OR %[1]s.call_backing = %[2]d)", row, protocol.ByTicket)
+}
+
+// callOrder is a row value that orders the ends of one call. An end with a score comes first. Among the others a backing
+// decides, then the reason, then a correction, and then the earlier event.
 func callOrder(row string) string {
-	return fmt.Sprintf(`(%[2]s, NOT %[1]s.call_estimated AND %[1]s.call_reason <> %[3]d, %[1]s.call_corrected,
-		CASE WHEN %[1]s.call_estimated AND NOT %[1]s.call_one_sided THEN %[1]s.talk_ms ELSE 0 END, -%[1]s.call_ended_at)`,
-		row, callRank(row), invitation.CallLost)
+	reason := row + ".call_reason"
+	exact := fmt.Sprintf("NOT %s.call_estimated AND %s <> %d", row, reason, invitation.CallLost)
+	score := scoreOf(row, reason, exact, row+".call_corrected")
+	return fmt.Sprintf(`(%[2]s, CASE WHEN %[2]s THEN %[3]s ELSE %[1]s.call_backing END, %[4]s,
+		%[1]s.call_corrected, -%[1]s.call_ended_at)`, row, hasScore(row), score, reasonScore(reason))
 }
 
 var upsertCall = `INSERT INTO ringfleet_history AS h (invitation, caller, callee, ended_at,
 		call_ended_at, call_reason, call_ended_by, call_one_sided, talk_ms,
 		call_estimated, call_corrected, call_time_limit, unconfirmed_ms, call_media, caller_quality, callee_quality,
-		call_no_media, caller_media_ms, callee_media_ms)
+		call_no_media, caller_media_ms, callee_media_ms, call_serial, call_backing, doubt_ms)
 	VALUES {rows}
 	ON CONFLICT (invitation, caller, callee) DO UPDATE SET call_ended_at = excluded.call_ended_at,
 		call_reason = excluded.call_reason, call_ended_by = excluded.call_ended_by,
 		call_one_sided = excluded.call_one_sided, talk_ms = excluded.talk_ms, call_estimated = excluded.call_estimated,
 		call_corrected = excluded.call_corrected, call_time_limit = excluded.call_time_limit,
 		unconfirmed_ms = excluded.unconfirmed_ms, call_media = excluded.call_media,
-		call_no_media = excluded.call_no_media,
+		call_no_media = excluded.call_no_media, call_backing = excluded.call_backing,
+		doubt_ms = excluded.doubt_ms, call_serial = coalesce(nullif(h.call_serial, 0), excluded.call_serial),
 		caller_media_ms = excluded.caller_media_ms, callee_media_ms = excluded.callee_media_ms,
 		caller_quality = coalesce(nullif(excluded.caller_quality, ''), h.caller_quality),
 		callee_quality = coalesce(nullif(excluded.callee_quality, ''), h.callee_quality)
@@ -394,6 +422,7 @@ func callRow(e *protocol.Event) []any {
 		e.Estimated, e.Correction, e.CallEnd.TimeLimit, e.Unconfirmed.Milliseconds(), int(e.Media),
 		qualityText(e.CallerQuality), qualityText(e.CalleeQuality),
 		e.CallEnd.NoMedia, mediaColumn(e.CallerMediaTime), mediaColumn(e.CalleeMediaTime),
+		serialOf(e), int(e.Backing), e.Doubt.Milliseconds(),
 	}
 }
 
@@ -413,12 +442,13 @@ var updateClaim = fmt.Sprintf(`UPDATE ringfleet_history AS h SET call_ended_at =
 		CAST(column5 AS INTEGER) AS call_reason, CAST(column6 AS INTEGER) AS call_ended_by,
 		CAST(column7 AS BIGINT) AS talk_ms, CAST(column8 AS BIGINT) AS unconfirmed_ms, CAST(column9 AS INTEGER) AS media,
 		column10 = 'true' AS time_limit, column11 AS caller_quality, column12 AS callee_quality,
-		CAST(nullif(column13, '') AS BIGINT) AS caller_media_ms, CAST(nullif(column14, '') AS BIGINT) AS callee_media_ms,
-		TRUE AS call_one_sided FROM (VALUES {rows}) AS v) AS c
+		CAST(nullif(column13, '') AS BIGINT) AS caller_media_ms, CAST(nullif(column14, '') AS BIGINT) AS callee_media_ms
+		FROM (VALUES {rows}) AS v) AS c
 	WHERE h.invitation = c.invitation AND h.caller = c.caller AND h.callee = c.callee
 		AND c.talk_ms <= c.call_ended_at - CASE h.sent_at WHEN 0 THEN h.ended_at - %d ELSE h.sent_at END + %d
-		AND (h.call_ended_at = 0 OR %s > %s)`,
-	invitation.DefaultTimers.Linger.Milliseconds(), claimSlackMs, callRank("c"), callRank("h"))
+		AND (h.call_ended_at = 0 OR (h.call_one_sided AND h.call_backing = %d AND %s > %s))`,
+	invitation.DefaultTimers.Linger.Milliseconds(), claimSlackMs,
+	protocol.Unbacked, reasonScore("c.call_reason"), reasonScore("h.call_reason"))
 
 func claimRow(e *protocol.Event) []any {
 	row := []any{e.ID.String(), string(e.Caller), string(e.Callee)}

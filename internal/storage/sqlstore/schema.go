@@ -350,13 +350,25 @@ var migrations = []migration{{
 		`ALTER TABLE ringfleet_registrations ADD COLUMN session_at BIGINT NOT NULL DEFAULT 0`,
 		`ALTER TABLE ringfleet_retention ADD COLUMN {unless present} began_by_default BOOLEAN NOT NULL DEFAULT FALSE`,
 	},
+}, {
+	minReader: 1,
+	statements: []string{
+		// These columns have the fields Serial, Backing and Doubt of protocol.Event; see serials.go.
+		`ALTER TABLE ringfleet_history ADD COLUMN call_serial BIGINT NOT NULL DEFAULT 0`,
+		`ALTER TABLE ringfleet_history ADD COLUMN call_backing INTEGER NOT NULL DEFAULT 0`,
+		`ALTER TABLE ringfleet_history ADD COLUMN doubt_ms BIGINT NOT NULL DEFAULT 0`,
+		`ALTER TABLE ringfleet_stays ADD COLUMN {unless present} call_serial BIGINT NOT NULL DEFAULT 0`,
+		`ALTER TABLE ringfleet_stays ADD COLUMN {unless present} doubt_ms BIGINT NOT NULL DEFAULT 0`,
+		`ALTER TABLE ringfleet_drafts ADD COLUMN {unless present} call_serial BIGINT NOT NULL DEFAULT 0`,
+	},
 }}
 
 // probes name the columns that this version uses. They fail if one is missing.
 var probes = []string{
 	`SELECT id, ` + registrationColumns + `, session_hash, session_at FROM ringfleet_registrations LIMIT 0`,
 	`SELECT ` + doNotDisturbColumns + ` FROM ringfleet_do_not_disturb LIMIT 0`,
-	`SELECT ` + historyColumns + `, call_corrected, outcome_rank FROM ringfleet_history LIMIT 0`,
+	`SELECT ` + historyColumns + `, call_corrected, outcome_rank, call_backing, doubt_ms
+		FROM ringfleet_history LIMIT 0`,
 	`SELECT ` + orderColumns + ` FROM ringfleet_orders LIMIT 0`,
 	`SELECT ` + callLimitColumns + `, user_hash FROM ringfleet_call_limits LIMIT 0`,
 	`SELECT ` + logoutColumns + `, user_hash FROM ringfleet_logouts LIMIT 0`,

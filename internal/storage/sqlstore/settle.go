@@ -1,6 +1,7 @@
 package sqlstore
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"fmt"
@@ -17,8 +18,6 @@ import (
 const (
 	// settleBatch is the number of subjects that one transaction settles.
 	settleBatch = 500
-	// draftError is by how much a draft can be too long, because a dead phone's connection looks open for a while.
-	draftError = 30 * time.Second
 	// exactError is the error of an exact talk time.
 	exactError = 2 * time.Second
 
@@ -47,7 +46,7 @@ func (d Drafts) Settle(ctx context.Context, how saved.Settlement) (first []*prot
 		if events, more, err = d.take(ctx, tx, before); err != nil {
 			return err
 		}
-		recorded, err := recordedEnds(ctx, tx, events)
+		recorded, err := d.store.recordedEnds(ctx, tx, events)
 		if err != nil {
 			return err
 		}
@@ -81,9 +80,9 @@ func (d Drafts) closeDeadRuns(ctx context.Context, before int64) error {
 	})
 }
 
-// take deletes abandoned drafts, and returns the best event of each subject, unless one of its users was erased.
+// take deletes abandoned drafts, and returns the best event of each call or stay, unless one of its users was erased.
 func (d Drafts) take(ctx context.Context, tx *sql.Tx, before int64) (events []*protocol.Event, more bool, err error) {
-	best := map[string]*protocol.Event{}
+	bySubject := map[string][]*protocol.Event{}
 	statement := fmt.Sprintf(takeAbandoned, d.store.config.Dialect.in(abandonedSubjects))
 	taken, err := collect(ctx, tx, func(rows *sql.Rows) (subject string, err error) {
 		var draft saved.Draft
@@ -91,15 +90,33 @@ func (d Drafts) take(ctx context.Context, tx *sql.Tx, before int64) (events []*p
 		var data []byte
 		err = rows.Scan(&subject, &elapsed, &draft.Talking, &draft.Staying, &draft.Hearing, &data)
 		if draft.Event = decodeEvent(data); draft.Valid() {
-			best[subject] = better(best[subject], draft.After(time.Duration(elapsed)*time.Millisecond))
+			bySubject[subject] = append(bySubject[subject], draft.After(time.Duration(elapsed)*time.Millisecond))
 		}
 		return subject, err
 	}, statement, d.run.Cluster, before, settleBatch)
 	if err != nil || len(taken) == 0 {
 		return nil, false, err
 	}
+	for _, drafts := range bySubject {
+		events = slices.AppendSeq(events, maps.Values(bestBySerial(drafts)))
+	}
 	erased, err := d.store.erasedSince(ctx, tx, 0)
-	return slices.DeleteFunc(slices.Collect(maps.Values(best)), erased.coversEvent), true, err
+	return slices.DeleteFunc(events, erased.coversEvent), true, err
+}
+
+// bestBySerial returns the best draft for each call among the drafts of one subject. A home that has not learned the
+// serial has the latest of these calls.
+func bestBySerial(drafts []*protocol.Event) map[uint64]*protocol.Event {
+	var latest uint64
+	for _, e := range drafts {
+		latest = max(latest, e.Serial)
+	}
+	best := map[uint64]*protocol.Event{}
+	for _, e := range drafts {
+		e.Serial = cmp.Or(e.Serial, latest)
+		best[e.Serial] = better(best[e.Serial], e)
+	}
+	return best
 }
 
 // better chooses between the drafts of two homes. a may be nil.
@@ -109,6 +126,7 @@ func better(a, b *protocol.Event) *protocol.Event {
 	}
 	for _, good := range []func(*protocol.Event) bool{
 		func(e *protocol.Event) bool { return !e.OneSided },
+		func(e *protocol.Event) bool { return !e.MayBeMadeUp() },
 		func(e *protocol.Event) bool { return e.GroupCall != nil }, // a call of two can become a group
 		func(e *protocol.Event) bool { return e.CallEnd.Reason != invitation.CallLost },
 	} {
@@ -153,43 +171,46 @@ type endKey struct {
 func endKeyOf(e *protocol.Event) (key endKey) {
 	key.call = callHash(&protocol.GroupCall{ID: e.ID, Caller: e.Caller, Callee: e.Callee})
 	if m := e.Member; m != nil {
-		key.user, key.stay = hashOf(m.User), int64(m.Stay)
+		key.user, key.stay = hashOf(m.User), storedStay(e)
 	}
 	return key
 }
 
-// ends has what the history knows about the ends of some calls and stays.
-type ends map[endKey]recordedEnd
+// ends has what the history knows about the ends of some drafts.
+type ends map[*protocol.Event]recordedEnd
 
 type recordedEnd struct {
-	certain, twoSided bool
-	talk              time.Duration
-	reported          time.Duration    // the talk time and the unconfirmed time
-	end               protocol.CallEnd // without Talk
+	twoSided, backed bool
+	talk             time.Duration
+	reported         time.Duration    // the talk time and the unconfirmed time
+	end              protocol.CallEnd // without Talk
 }
 
-func (all ends) has(e *protocol.Event) bool {
-	_, ok := all[endKeyOf(e)]
+func (all ends) has(draft *protocol.Event) bool {
+	_, ok := all[draft]
 	return ok
 }
 
-// suffices reports whether the history has an end that a draft cannot improve.
+// suffices reports whether the history has an end that a draft cannot improve. Any end may rest on old tickets, so none
+// suffices that is shorter than the draft can be.
 func (all ends) suffices(draft *protocol.Event) bool {
-	end, ok := all[endKeyOf(draft)]
-	if !ok {
+	end, ok := all[draft]
+	longer := saved.TalkOf(draft) - end.talk
+	switch {
+	case !ok:
 		return false
+	case draft.OneSided:
+		return end.backed || draft.MayBeMadeUp()
+	case end.twoSided:
+		return longer <= max(draft.Doubt, saved.DraftError)+exactError
 	}
-	slack := draftError
-	if !end.twoSided { // such an end may rest on an old ticket, so the draft knows more
-		slack = exactError
-	}
-	return end.certain || draft.OneSided || saved.TalkOf(draft) <= end.talk+slack
+	return end.backed && longer <= exactError
 }
 
 // complete copies to a draft what a weaker end in the history knows. A device may have returned after the draft was
 // saved, and reported how the call went on and ended. The draft replaces that record, and must not hide the report.
 func (all ends) complete(draft *protocol.Event) {
-	recorded, ok := all[endKeyOf(draft)]
+	recorded, ok := all[draft]
 	if !ok {
 		return
 	}
@@ -201,9 +222,32 @@ func (all ends) complete(draft *protocol.Event) {
 	}
 }
 
-// recordedEnds reads the ends of the calls that some events belong to.
-func recordedEnds(ctx context.Context, tx *sql.Tx, events []*protocol.Event) (ends, error) {
+// recordedEnds reads the ends of the calls and stays that some drafts belong to.
+func (s *Store) recordedEnds(ctx context.Context, tx *sql.Tx, drafts []*protocol.Event) (ends, error) {
+	owners, err := s.lockRows(ctx, tx, drafts)
+	if err != nil {
+		return nil, err
+	}
+	stored := make([]*protocol.Event, len(drafts))
+	for i, e := range drafts {
+		stored[i] = e
+		if owners.separates(e) {
+			stored[i] = underRecordID(e)
+		}
+	}
+	byKey, err := readEnds(ctx, tx, stored)
 	all := ends{}
+	for i, e := range stored {
+		if end, ok := byKey[endKeyOf(e)]; ok {
+			all[drafts[i]] = end
+		}
+	}
+	return all, err
+}
+
+// readEnds reads all ends that the history has under the ids of some events.
+func readEnds(ctx context.Context, tx *sql.Tx, events []*protocol.Event) (map[endKey]recordedEnd, error) {
+	all := map[endKey]recordedEnd{}
 	if len(events) == 0 {
 		return all, nil
 	}
@@ -214,31 +258,32 @@ func recordedEnds(ctx context.Context, tx *sql.Tx, events []*protocol.Event) (en
 	var args arguments
 	query := fmt.Sprintf(`
 		SELECT invitation, caller, callee, '', '', 0,
-				call_reason, call_ended_by, call_time_limit, call_no_media, call_one_sided, talk_ms, unconfirmed_ms
+				call_reason, call_ended_by, call_time_limit, call_no_media, call_one_sided, call_backing,
+				talk_ms, unconfirmed_ms
 			FROM ringfleet_history WHERE invitation IN (%[1]s) AND call_ended_at <> 0
 		UNION ALL SELECT call_id, '', '', call_hash, user_hash, stay,
-				reason, 0, time_limit, no_media, FALSE, talk_ms, unconfirmed_ms
+				reason, 0, time_limit, no_media, FALSE, 0, talk_ms, unconfirmed_ms
 			FROM ringfleet_stays WHERE call_id IN (%[1]s)`, args.addTexts(ids))
 	_, err := collect(ctx, tx, func(rows *sql.Rows) (key endKey, err error) {
 		var id string
 		var call protocol.GroupCall
 		var end protocol.CallEnd
 		var oneSided bool
+		var backing protocol.Backing
 		var talk, unconfirmed int64
 		err = rows.Scan(&id, &call.Caller, &call.Callee, &key.call, &key.user, &key.stay,
-			&end.Reason, &end.By, &end.TimeLimit, &end.NoMedia, &oneSided, &talk, &unconfirmed)
+			&end.Reason, &end.By, &end.TimeLimit, &end.NoMedia, &oneSided, &backing, &talk, &unconfirmed)
 		if err == nil && key.call == "" {
 			call.ID, err = invitation.ParseID(id)
 			key.call = callHash(&call)
 		}
 		other, second := all[key] // a call of two that became a group can have a row in each table
-		certain := other.certain || isCertain(end.Reason, oneSided)
 		if second && end.Reason == invitation.CallLost {
 			end = other.end
 		}
 		all[key] = recordedEnd{
-			certain:  certain,
 			twoSided: other.twoSided || !oneSided,
+			backed:   other.backed || !oneSided || backing != protocol.Unbacked,
 			talk:     max(other.talk, time.Duration(talk)*time.Millisecond),
 			reported: max(other.reported, time.Duration(talk+unconfirmed)*time.Millisecond),
 			end:      end,

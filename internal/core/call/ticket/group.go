@@ -48,6 +48,7 @@ type Charter struct {
 	Started        uint64 // the wall clock at the first answer, in ms since 1970; 0: there is none yet
 	Video          bool
 	ChannelID      string
+	Serial         uint64 // see [protocol.Event.Serial]
 }
 
 // Member is one user of a group call.

@@ -61,7 +61,7 @@ func (g *Group) appendDetails(b []byte) []byte {
 	if !g.Detailed && g.GuestStay == 0 {
 		return b
 	}
-	b = appendNumbers(g.Earlier.appendTo(b), bit(g.Detailed)|bit(g.Rebuilt)<<1, milliseconds(g.GuestStay))
+	b = appendNumbers(g.Earlier.appendTo(b), bit(g.Detailed)|bit(g.Rebuilt)<<1|g.Serial<<2, milliseconds(g.GuestStay))
 	for i := range g.Members {
 		d := &g.Members[i].Detail
 		b = d.Earlier.appendTo(b)
@@ -108,6 +108,7 @@ func (r *reader) details(g *Group) {
 	g.Earlier = r.tally()
 	marks := r.number()
 	g.Detailed, g.Rebuilt = marks&1 != 0, marks&2 != 0
+	g.Serial = marks >> 2
 	g.GuestStay = r.duration()
 	for i := range g.Members {
 		d := Detail{Earlier: r.tally(), Talk: r.duration(), MaxStay: r.duration()}

@@ -34,11 +34,20 @@ type Ticket struct {
 	Talk         time.Duration
 	MaxTalk      time.Duration
 	LimitVersion uint64
-	Others       []Seat // the other seat of a call of two
-	Marks        string // with Others: when the media of the two seats has connected and stopped; "": it never has
-	Group        *Group // in a group call it replaces Others
-	Arrived      bool   // with Group: another member knows the holder's seat
-	Rings        []Ring // with Group
+	Others       []Seat   // the other seat of a call of two
+	Marks        string   // with Others: when the media of the two seats has connected and stopped; "": it never has
+	Identity     Identity // of a call of two
+	// Unpaired is the other user of an accepted call, if that user's app keeps no leg. It replaces Others.
+	Unpaired invitation.User
+	Group    *Group // in a group call it replaces Others
+	Arrived  bool   // with Group: another member knows the holder's seat
+	Rings    []Ring // with Group
+}
+
+// Identity is what a call of two has from the home that has shown its invitation to the callee.
+type Identity struct {
+	Serial    uint64 // see [Charter]
+	ChannelID string
 }
 
 // Seat is the seat of another user.
@@ -60,14 +69,20 @@ func (k Keys) Seal(h Holder, t *Ticket) string { return new(Sealer).Seal(k, h, t
 
 // appendTo appends the content of a ticket to an empty buffer.
 func (t *Ticket) appendTo(b, key []byte) []byte {
+	others := t.Others
+	if t.Unpaired != "" { // an empty seat fits no leg, so nodes of earlier releases ignore the ticket
+		others = []Seat{{}}
+	}
 	b = appendNumbers(b,
-		t.IssuedAt, t.Rank, milliseconds(t.Talk), milliseconds(t.MaxTalk), t.LimitVersion, uint64(len(t.Others)))
-	for _, o := range t.Others {
+		t.IssuedAt, t.Rank, milliseconds(t.Talk), milliseconds(t.MaxTalk), t.LimitVersion, uint64(len(others)))
+	for _, o := range others {
 		b = appendTexts(b, string(o.User), string(o.Device), o.ChannelID)
 		b = appendNumbers(b, uint64(o.LegID), o.Rank, milliseconds(o.Talk), milliseconds(o.Held), bit(o.Joinable),
 			bit(o.Video))
 	}
-	if t.Marks != "" {
+	if t.Identity.Serial != 0 || t.Unpaired != "" {
+		b = appendNumbers(appendTexts(b, t.Marks, t.Identity.ChannelID, string(t.Unpaired)), t.Identity.Serial)
+	} else if t.Marks != "" {
 		b = appendTexts(b, t.Marks)
 	}
 	if t.Group != nil {
@@ -134,13 +149,27 @@ func parse(content, key []byte) *Ticket {
 		t.Group, t.Arrived = r.group(), r.number() != 0
 		r.details(t.Group)
 		t.Rings = r.rings(key)
-	} else if len(r.rest) > 0 {
-		t.Marks = r.text()
+	} else {
+		r.restOfPair(t)
 	}
 	if r.failed {
 		return nil
 	}
 	return t
+}
+
+// restOfPair reads the parts that the ticket of a call of two may lack.
+func (r *reader) restOfPair(t *Ticket) {
+	if len(r.rest) > 0 {
+		t.Marks = r.text()
+	}
+	if len(r.rest) > 0 {
+		t.Identity.ChannelID, t.Unpaired = r.text(), invitation.User(r.text())
+		t.Identity.Serial = r.number()
+	}
+	if t.Unpaired != "" {
+		t.Others = nil
+	}
 }
 
 func milliseconds(d time.Duration) uint64 { return uint64(max(d.Milliseconds(), 0)) }

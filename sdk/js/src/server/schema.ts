@@ -1049,6 +1049,8 @@ export interface HistoryRecord {
   callerMediaMs?: number;
   /** The same for the callee. */
   calleeMediaMs?: number;
+  /** The id that the nodes have given to the answered call, as in its events. Empty until the call has a time. */
+  recordId?: string;
 }
 
 /** EndedCall is the call that followed an accept. */
