@@ -11,7 +11,9 @@ import (
 	"github.com/ringfleet/ringfleet/internal/node/askback"
 	"github.com/ringfleet/ringfleet/internal/node/meetings"
 	"github.com/ringfleet/ringfleet/internal/node/places"
+	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 
 // hookOf returns the program's hook Decide or MayInvite, or nil if it has neither.
@@ -63,13 +65,47 @@ func (n *Node) startAskBack() {
 func (n *Node) newPlaces() *places.Places {
 	c := &n.config
 	config := places.Config{
-		Nodes: n.remote, AllowUndecided: c.Gateway.AllowUndecided, WallClock: c.WallClock, Logger: c.Logger,
+		Nodes: placeLookups{n}, AllowUndecided: c.Gateway.AllowUndecided, WallClock: c.WallClock, Logger: c.Logger,
+		Cluster: c.HistoryOwner, Running: savingMembers{n}.Running,
 		StoreIsDown: func() bool { return n.storage.Status().Error != "" },
 	}
 	if n.storage.KeepsHistory() {
 		config.Store = c.Store
 	}
 	return places.New(config)
+}
+
+// placeLookups implements places.Nodes.
+type placeLookups struct{ node *Node }
+
+// Calls implements places.Nodes.
+func (l placeLookups) Calls(ctx context.Context, user invitation.User) (*apipb.ListUserCallsResponse, error) {
+	return l.node.users.Calls(ctx, user)
+}
+
+// Progress implements places.Nodes.
+func (l placeLookups) Progress(ctx context.Context, id invitation.ID, reused bool) (places.Progress, error) {
+	n := l.node
+	if reused {
+		switch known, err := n.users.LatestInvitation(ctx, id); {
+		case err != nil:
+			return places.Progress{}, err
+		case known != nil:
+			ended := known.View.Stage == protocol.Ended
+			return places.Progress{
+				Ended: ended, Accepted: ended && known.View.Outcome == invitation.Accepted,
+				EndedAt: n.config.WallClock().Add(-n.homes.Now().Sub(known.Reached)),
+			}, nil
+		}
+	}
+	request := &apipb.GetInvitationRequest{InvitationId: id.String()}
+	response, err := n.remote.DoAtOwner(ctx, id.Shard(), rpc.GetInvitation, request)
+	answer, _ := response.(*apipb.GetInvitationResponse)
+	found := answer.GetInvitation()
+	return places.Progress{
+		Ended: found.GetStage() == apipb.Stage_STAGE_ENDED, Accepted: found.GetOutcome() == apipb.Outcome_OUTCOME_ACCEPTED,
+		EndedAt: time.UnixMilli(int64(found.GetEndedTimeMs())),
+	}, err
 }
 
 // TrySend is the optional method of gateway.Backend. It costs a message to the home, which is worthwhile only if each

@@ -15,31 +15,51 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/ringfleet/ringfleet/internal/node/askback"
-	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/internal/sys/fair"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
+	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
 
 const (
-	// historyDelay is how long a call waits before its second attempt. Meanwhile the history records the end of a call
-	// that the user has hung up just before.
-	historyDelay = 250 * time.Millisecond
-	// lookupTimeout bounds the search for invitations. The nodes need over a second to tell that one does not exist.
-	lookupTimeout = 2500 * time.Millisecond
+	// historyDelay is the time from a call's first attempt to its second. Meanwhile the history records the end of a call
+	// that the user has hung up just before. It includes the 100 ms for which the store reuses a count.
+	historyDelay = 350 * time.Millisecond
+	// lookupTimeout bounds all lookups of one call. The nodes need over a second to tell that an invitation does not
+	// exist.
+	lookupTimeout = 2 * time.Second
+	// callBackTimeout is the part of that time for the lookup of the callee's calls.
+	callBackTimeout = 500 * time.Millisecond
 	// countTimeout is how long a call in progress waits for the store.
 	countTimeout = 500 * time.Millisecond
 )
 
 var errStoreIsDown = errors.New("the store is down")
 
+// Nodes looks up what the nodes have in memory.
+type Nodes interface {
+	// Calls returns the calls of a user.
+	Calls(ctx context.Context, user invitation.User) (*apipb.ListUserCallsResponse, error)
+	// Progress returns how far an invitation has come. If reused is set, it looks past the outcome of an earlier
+	// invitation with the same id. The error has the code NotFound if no node has the invitation.
+	Progress(ctx context.Context, id invitation.ID, reused bool) (Progress, error)
+}
+
+// Progress is the state of an invitation.
+type Progress struct {
+	Ended, Accepted bool
+	EndedAt         time.Time
+}
+
 // Config has the arguments of [New].
 type Config struct {
 	Store          *sqlstore.Store // nil if the node keeps no history
 	StoreIsDown    func() bool     // reports whether the last check of the store has failed
-	Nodes          *rpc.Nodes
-	AllowUndecided bool // a call rings without a place while the store is down
+	Nodes          Nodes
+	Cluster        string          // the name under which the nodes save their calls
+	Running        func() []string // see saved.Members
+	AllowUndecided bool            // a call rings without a place while the store is down
 	WallClock      func() time.Time
 	Logger         *slog.Logger
 }
@@ -105,7 +125,12 @@ func (p *Places) count(ctx context.Context, q *invitation.Question, d invitation
 	ctx, cancel := context.WithTimeout(ctx, countTimeout)
 	defer cancel()
 	d.Places.Max = math.MaxInt32
-	_, _, _ = p.config.Store.TakePlace(ctx, q, &d, p.config.WallClock()) // the store's metrics count a failure
+	_, _, _ = p.config.Store.TakePlace(ctx, p.request(q, &d)) // the store's metrics count a failure
+}
+
+func (p *Places) request(q *invitation.Question, d *invitation.Decision) sqlstore.PlaceRequest {
+	c := &p.config
+	return sqlstore.PlaceRequest{Question: q, Decision: d, Cluster: c.Cluster, Running: c.Running(), Clock: c.WallClock}
 }
 
 func (p *Places) check(places invitation.Places) error {
@@ -123,15 +148,23 @@ func (p *Places) take(ctx context.Context, q *invitation.Question, d *invitation
 	if p.config.StoreIsDown() {
 		return false, errStoreIsDown
 	}
-	for waited := false; ; {
-		now := p.config.WallClock()
-		ok, unknown, err := p.config.Store.TakePlace(ctx, q, d, now)
-		if ok || err != nil {
+	request := p.request(q, d)
+	ok, unknown, err := p.config.Store.TakePlace(ctx, request)
+	if ok || err != nil {
+		return ok, err
+	}
+	historyIsDue := time.After(historyDelay)
+	lookups, cancel := context.WithTimeout(ctx, lookupTimeout)
+	defer cancel()
+	if request.Replaces = p.interruptedCall(lookups, q); !request.Replaces.IsZero() {
+		if ok, _, err := p.config.Store.TakePlace(ctx, request); ok || err != nil {
 			return ok, err
 		}
-		switch over := p.findOver(ctx, unknown); {
+	}
+	for waited := false; !ok && err == nil; ok, unknown, err = p.config.Store.TakePlace(ctx, request) {
+		switch over := p.findOver(lookups, unknown); {
 		case len(over) > 0:
-			if err := p.config.Store.ReleasePlaces(ctx, d.Places.Key, over, now); err != nil {
+			if err := p.config.Store.ReleasePlaces(ctx, d.Places.Key, over, unknown[0].CheckedAt); err != nil {
 				return false, err
 			}
 		case waited:
@@ -139,26 +172,62 @@ func (p *Places) take(ctx context.Context, q *invitation.Question, d *invitation
 		default:
 			waited = true
 			select {
-			case <-time.After(historyDelay):
+			case <-historyIsDue:
 			case <-ctx.Done():
 				return false, nil
 			}
 		}
 	}
+	return ok, err
 }
 
-// findOver returns the invitations that no node has, or that have ended without an answer.
-func (p *Places) findOver(ctx context.Context, ids []invitation.ID) (over []invitation.ID) {
-	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+// interruptedCall returns the call that a new call would replace, or zero. That is a call between the same two users,
+// of which a device is disconnected. An app that has crashed has forgotten such a call, and its user calls back.
+func (p *Places) interruptedCall(ctx context.Context, q *invitation.Question) (id invitation.ID) {
+	if q.Call != nil || q.Group != "" {
+		return id
+	}
+	ctx, cancel := context.WithTimeout(ctx, callBackTimeout)
 	defer cancel()
+	list, _ := p.config.Nodes.Calls(ctx, q.Callee) // without an answer the call needs its own place
+	for _, c := range list.GetCalls() {
+		peer, connected := onlyPeer(c)
+		interrupted := !connected || !c.GetConnected()
+		if peer == q.Caller && interrupted {
+			id, _ = invitation.ParseID(c.GetInvitationId()) // the id of a call is well-formed
+			return id
+		}
+	}
+	return id
+}
+
+// onlyPeer returns the other user of a call, or "" if there are several.
+func onlyPeer(c *apipb.Call) (peer invitation.User, connected bool) {
+	if c.GetRoster() == nil {
+		return invitation.User(c.GetPeer()), c.GetPeerConnected() || c.GetPeerUnsupported()
+	}
+	for _, m := range c.GetRoster().GetMembers() {
+		if m.GetState() == clientpb.MemberState_MEMBER_STATE_LEFT {
+			continue
+		}
+		if peer != "" {
+			return "", false
+		}
+		peer, connected = invitation.User(m.GetUser()), m.GetState() != clientpb.MemberState_MEMBER_STATE_RECONNECTING
+	}
+	return peer, connected
+}
+
+// findOver returns the invitations that need their places no longer.
+func (p *Places) findOver(ctx context.Context, unknown []sqlstore.UnknownPlace) (over []invitation.ID) {
 	var mu sync.Mutex
 	var lookups sync.WaitGroup
-	for _, id := range ids {
+	for _, place := range unknown {
 		lookups.Go(func() {
-			if p.isOver(ctx, id) {
+			if p.isOver(ctx, place) {
 				mu.Lock()
 				defer mu.Unlock()
-				over = append(over, id)
+				over = append(over, place.ID)
 			}
 		})
 	}
@@ -167,13 +236,13 @@ func (p *Places) findOver(ctx context.Context, ids []invitation.ID) (over []invi
 }
 
 // isOver returns false if the nodes cannot tell, for example while the caller may still return after a crash.
-func (p *Places) isOver(ctx context.Context, id invitation.ID) bool {
-	request := &apipb.GetInvitationRequest{InvitationId: id.String()}
-	response, err := p.config.Nodes.DoAtOwner(ctx, id.Shard(), rpc.GetInvitation, request)
-	found, ok := response.(*apipb.GetInvitationResponse)
-	if err != nil || !ok {
+func (p *Places) isOver(ctx context.Context, place sqlstore.UnknownPlace) bool {
+	found, err := p.config.Nodes.Progress(ctx, place.ID, place.Reused)
+	if err != nil {
 		return connect.CodeOf(err) == connect.CodeNotFound
 	}
-	inv := found.GetInvitation()
-	return inv.GetStage() == apipb.Stage_STAGE_ENDED && inv.GetOutcome() != apipb.Outcome_OUTCOME_ACCEPTED
+	if found.Accepted {
+		return found.EndedAt.Before(place.HeldSince)
+	}
+	return found.Ended
 }

@@ -145,6 +145,30 @@ func (u *Users) Search(ctx context.Context, id invitation.ID) (*peerwire.KnownIn
 	return nil, nil //nolint:nilnil // there is none
 }
 
+// LatestInvitation asks all nodes for an invitation, and returns nil if none has it. A caller who uses a key again can
+// have several invitations with one id, and the owner of that id may know only the outcome of the first.
+func (u *Users) LatestInvitation(ctx context.Context, id invitation.ID) (latest *peerwire.KnownInvitation, err error) {
+	r := &peerpb.HomeLookRequest{InvitationId: id[:]}
+	looks := []query{{u.Self, r}}
+	for _, member := range u.Peers.View().Members {
+		if member.Name != u.Self {
+			looks = append(looks, query{member.Name, r})
+		}
+	}
+	for found, err := range u.queryConcurrently(ctx, looks) {
+		switch known, err := first(found, err); {
+		case err != nil:
+			return nil, err
+		case known == nil:
+		case known.View.Stage != protocol.Ended:
+			return known, nil
+		case latest == nil || known.Reached > latest.Reached:
+			latest = known
+		}
+	}
+	return latest, nil
+}
+
 var errMoving = apierror.Unavailable("the caller has connected to another node, which does not have the " +
 	"invitation yet: retry")
 

@@ -69,6 +69,7 @@ func (d Dialect) countMigrationTables() string {
 type lock struct {
 	class, key int32
 	shared     bool
+	urgent     bool // new calls wait for it
 }
 
 const lockClass = 0x72696e00
@@ -90,7 +91,11 @@ func userLock(user invitation.User) lock { return namedLock(lockClass+2, string(
 func subjectLock(name string) lock { return namedLock(lockClass+5, name) }
 
 // placesLock is the lock of a key's places.
-func placesLock(key string) lock { return namedLock(lockClass+6, key) }
+func placesLock(key string) lock {
+	l := namedLock(lockClass+6, key)
+	l.urgent = true
+	return l
+}
 
 func namedLock(class int32, name string) lock {
 	h := fnv.New32a()
@@ -105,7 +110,11 @@ func (d Dialect) acquire(ctx context.Context, tx *sql.Tx, locks ...lock) error {
 		return nil
 	}
 	var args arguments
-	calls := []string{`SELECT set_config('idle_in_transaction_session_timeout', '15s', true)`}
+	idle := "15s"
+	if locks[0].urgent {
+		idle = "2s" // a frozen node can have two transactions for a key, and they get the lock one after the other
+	}
+	calls := []string{`SELECT set_config('idle_in_transaction_session_timeout', '` + idle + `', true)`}
 	for _, l := range locks {
 		function := "pg_advisory_xact_lock"
 		if l.shared {

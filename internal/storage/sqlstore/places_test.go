@@ -23,9 +23,13 @@ func acme(places int) *invitation.Decision {
 	return &invitation.Decision{Allow: true, Places: invitation.Places{Key: "acme", Max: places}}
 }
 
+func asking(q *invitation.Question, d *invitation.Decision, at time.Time) sqlstore.PlaceRequest {
+	return sqlstore.PlaceRequest{Question: q, Decision: d, Clock: func() time.Time { return at }}
+}
+
 func takesPlace(t testing.TB, s *sqlstore.Store, q *invitation.Question, places int, at time.Time) bool {
 	t.Helper()
-	ok, _, err := s.TakePlace(t.Context(), q, acme(places), at)
+	ok, _, err := s.TakePlace(t.Context(), asking(q, acme(places), at))
 	must(t, err)
 	return ok
 }
@@ -61,7 +65,7 @@ func testPlacesOfCalls(t *testing.T, d database) {
 	same(t, "a slow ring of the team", takesPlace(t, s, team("t3"), 2, after(30)), true)
 	same(t, "a later call with the team's name", takesPlace(t, s, team("t4"), 2, after(31)), false)
 	other := &invitation.Decision{Places: invitation.Places{Key: "acme\x00'", Max: 1}}
-	ok, _, err := s.TakePlace(t.Context(), ring("third"), other, after(0))
+	ok, _, err := s.TakePlace(t.Context(), asking(ring("third"), other, after(0)))
 	must(t, err)
 	same(t, "a call of another key", ok, true)
 	same(t, "after the number was raised", takesPlace(t, s, ring("third"), 3, after(0)), true)
@@ -108,26 +112,32 @@ func testPlacesAreFreed(t *testing.T, d database) {
 		}},
 	} {
 		one := &invitation.Decision{MaxTalk: c.maxTalk, Places: invitation.Places{Key: c.name, Max: 1}}
-		_, _, err := s.TakePlace(t.Context(), ring(c.name), one, after(-3))
+		_, _, err := s.TakePlace(t.Context(), asking(ring(c.name), one, after(-3)))
 		must(t, err)
 		c.happens(c.name)
-		free, _, err := s.TakePlace(t.Context(), ring("next"), one, after(c.at))
+		free, _, err := s.TakePlace(t.Context(), asking(ring("next"), one, after(c.at)))
 		must(t, err)
 		same(t, c.name+": the place is free", free, c.free)
 	}
 }
 
+// unknownAt returns the invitations that a refused call has to look up.
+func unknownAt(t *testing.T, s *sqlstore.Store, at int) (ids []invitation.ID) {
+	t.Helper()
+	_, unknown, err := s.TakePlace(t.Context(), asking(ring("second"), acme(1), after(at)))
+	must(t, err)
+	for _, place := range unknown {
+		ids = append(ids, place.ID)
+	}
+	return ids
+}
+
 func testUnknownPlaces(t *testing.T, d database) {
 	s, first := d.open(t), ring("first")
-	unknownAt := func(at int) []invitation.ID {
-		_, unknown, err := s.TakePlace(t.Context(), ring("second"), acme(1), after(at))
-		must(t, err)
-		return unknown
-	}
 	takesPlace(t, s, first, 1, after(0))
-	same(t, "while the call may still begin", len(unknownAt(4)), 0)
-	same(t, "later", unknownAt(5), []invitation.ID{first.ID})
-	same(t, "just after a lookup", len(unknownAt(6)), 0)
+	same(t, "while the call may still begin", len(unknownAt(t, s, 4)), 0)
+	same(t, "later", unknownAt(t, s, 5), []invitation.ID{first.ID})
+	same(t, "just after a lookup", len(unknownAt(t, s, 6)), 0)
 
 	takesPlace(t, s, first, 1, after(6))
 	must(t, s.ReleasePlaces(t.Context(), "acme", []invitation.ID{first.ID}, after(5)))
@@ -142,7 +152,7 @@ func testConcurrentPlaces(t *testing.T, d database) {
 	var calls sync.WaitGroup
 	for i := range 60 {
 		calls.Go(func() {
-			ok, _, err := nodes[i%3].TakePlace(t.Context(), ring(fmt.Sprint(i)), acme(7), after(0))
+			ok, _, err := nodes[i%3].TakePlace(t.Context(), asking(ring(fmt.Sprint(i)), acme(7), after(0)))
 			if err != nil {
 				t.Error(err)
 			}
@@ -165,6 +175,7 @@ func testExpiredPlaces(t *testing.T, d database) {
 		must(t, s.Expire(t.Context(), after(at), 0))
 		return fmt.Sprint(d.count(t, "ringfleet_places"), d.count(t, "ringfleet_place_keys"))
 	}
+	must(t, process(s, "a.1").Heartbeat(t.Context(), after(3_000)))
 	same(t, "after an hour", rowsAt(3_600), "2 1")
 	same(t, "after two hours", rowsAt(7_200), "1 1")
 	add(t, s, callEnd("kim", invitation.CallHungUp, 1))
@@ -199,4 +210,137 @@ func BenchmarkPlaces(b *testing.B) {
 			}
 		})
 	}
+}
+
+func putDraftOf(t *testing.T, s *sqlstore.Store, e *protocol.Event, taken time.Time) saved.DraftKey {
+	t.Helper()
+	d := saved.Draft{Key: saved.DraftKey{Subject: saved.SubjectOf(e)}, Event: e, Taken: taken}
+	must(t, process(s, "a.1").Put(t.Context(), []saved.Draft{d}))
+	return d.Key
+}
+
+// testPlacesOfReusedIDs has a caller who sends the key of an earlier invitation again.
+func testPlacesOfReusedIDs(t *testing.T, d database) {
+	s := d.open(t)
+	first := ended("again", "alice", "bob", invitation.Accepted, 0)
+	takesPlace(t, s, ring("again"), 1, after(-3))
+	add(t, s, first, callEnded(first, 5, false))
+	same(t, "the second call", takesPlace(t, s, ring("again"), 1, after(600)), true)
+	same(t, "another call while it rings", takesPlace(t, s, ring("other"), 1, after(601)), false)
+
+	closed := putDraftOf(t, s, callEnded(first, 5, false), after(2))
+	must(t, process(s, "a.1").Close(t.Context(), []saved.DraftKey{closed}))
+	same(t, "lookups beside the draft of the first call", unknownAt(t, s, 610), []invitation.ID{first.ID})
+
+	putDraftOf(t, s, callEnded(first, 5, false), after(611))
+	same(t, "lookups while it goes on", len(unknownAt(t, s, 900)), 0)
+	toCarol := ring("again")
+	toCarol.Callee = "carol"
+	same(t, "the same id for another callee meanwhile", takesPlace(t, s, toCarol, 1, after(901)), false)
+}
+
+// testPlacesOfReusedTeamIDs has a caller who reuses the keys of a team's invitations while the team's call goes on.
+func testPlacesOfReusedTeamIDs(t *testing.T, d database) {
+	s := d.open(t)
+	team := func(name string) *invitation.Question {
+		q := ring(name)
+		q.Group = "support"
+		return q
+	}
+	for _, name := range []string{"won", "lost", "lost too"} {
+		takesPlace(t, s, team(name), 1, after(-3))
+	}
+	won := ended("won", "alice", "bob", invitation.Accepted, 0)
+	add(t, s, won, ended("lost", "alice", "bob", invitation.Canceled, 0))
+	putDraftOf(t, s, callEnded(won, 5, false), after(2))
+	same(t, "in a call to the team", takesPlace(t, s, team("lost"), 1, after(600)), false)
+	same(t, "in a call of two", takesPlace(t, s, ring("lost too"), 1, after(601)), false)
+	same(t, "a repeated question", takesPlace(t, s, team("won"), 1, after(602)), true)
+	same(t, "a new ring after that question", takesPlace(t, s, team("new"), 1, after(603)), false)
+}
+
+func testPlacesOutlastALongOutage(t *testing.T, d database) {
+	s, began := d.open(t), hoursAgo(2)
+	must(t, process(s, "a.1").Heartbeat(t.Context(), began))
+	takesPlace(t, s, ring("answered meanwhile"), 1, began)
+	must(t, s.Expire(t.Context(), time.Now(), 0))
+	same(t, "before the node has saved its calls", d.count(t, "ringfleet_places"), 1)
+	must(t, process(s, "a.1").Heartbeat(t.Context(), time.Now()))
+	must(t, s.Expire(t.Context(), time.Now(), 0))
+	same(t, "afterwards", d.count(t, "ringfleet_places"), 0)
+}
+
+func testPlacesWaitForSaves(t *testing.T, d database) {
+	s, answer := d.open(t), ended("quiet", "alice", "bob", invitation.Accepted, -600)
+	takesPlace(t, s, ring("quiet"), 2, after(-603))
+	takesPlace(t, s, ring("unknown"), 2, after(-603))
+	add(t, s, answer)
+	try := func(name string, at int) string {
+		request := asking(ring(name), acme(2), after(at))
+		request.Cluster, request.Running = hookLine.Cluster, []string{"a.1", "b.1"}
+		ok, unknown, err := s.TakePlace(t.Context(), request)
+		must(t, err)
+		return fmt.Sprint(ok, len(unknown))
+	}
+	must(t, process(s, "a.1").Heartbeat(t.Context(), time.Now()))
+	same(t, "while a node has never saved", try("next", 0), "false 0")
+	must(t, process(s, "b.1").Heartbeat(t.Context(), hoursAgo(1)))
+	same(t, "while its last save is older than the answer", try("next", 1), "false 0")
+	must(t, process(s, "b.1").Heartbeat(t.Context(), time.Now()))
+	same(t, "after its save", try("next", 2), "true 0")
+	same(t, "a further call", try("further", 3), "false 1")
+}
+
+// logPlaceWrites makes the server note the idle timeout of each transaction that writes the row of a key.
+const logPlaceWrites = `CREATE TABLE writes (timeout INTERVAL);
+	CREATE FUNCTION log_write() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+		INSERT INTO writes VALUES (current_setting('idle_in_transaction_session_timeout')::interval);
+		RETURN NULL;
+	END $$;
+	CREATE TRIGGER log AFTER INSERT OR UPDATE ON ringfleet_place_keys FOR EACH ROW EXECUTE FUNCTION log_write()`
+
+func testCrowdForPlaces(t *testing.T, d database) {
+	nodes := []*sqlstore.Store{d.open(t), d.open(t), d.open(t)}
+	must(t, nodes[0].Check(t.Context()))
+	d.exec(t, logPlaceWrites)
+	var allowed atomic.Int32
+	var calls sync.WaitGroup
+	began := time.Now()
+	for i := range 200 {
+		calls.Go(func() {
+			if takesPlace(t, nodes[i%3], ring(fmt.Sprint(i)), 5, after(0)) {
+				allowed.Add(1)
+			}
+		})
+	}
+	calls.Wait()
+	t.Log("200 requests took", time.Since(began))
+	same(t, "calls", allowed.Load(), 5)
+	same(t, "writes, for five places and one count", d.count(t, "writes"), 6)
+	same(t, "writes in which a frozen node would keep the lock for over 2 s",
+		d.count(t, "writes WHERE timeout NOT BETWEEN '1ms' AND '2s'"), 0)
+}
+
+// testFrozenNodeWithAPlace stops a node at the reading of its clock that follows the lock of the key.
+func testFrozenNodeWithAPlace(t *testing.T, d database) {
+	frozen, other := d.open(t), d.open(t)
+	hasLock, wake, failed := make(chan struct{}), make(chan struct{}), make(chan error)
+	request, readings := asking(ring("frozen"), acme(1), after(0)), 0
+	request.Clock = func() time.Time {
+		if readings++; readings == 2 {
+			close(hasLock)
+			<-wake
+		}
+		return after(0)
+	}
+	go func() {
+		_, _, err := frozen.TakePlace(t.Context(), request)
+		failed <- err
+	}()
+	<-hasLock
+	began := time.Now()
+	same(t, "the call on the other node", takesPlace(t, other, ring("other"), 1, after(0)), true)
+	t.Log("the other node has waited for", time.Since(began))
+	close(wake)
+	same(t, "the frozen node has failed", <-failed != nil, true)
 }

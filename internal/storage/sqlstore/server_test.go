@@ -25,6 +25,7 @@ func TestServer(t *testing.T) {
 	for name, run := range map[string]func(*testing.T, database){
 		"Pooler": testPooler, "Failover": testFailover, "Restore": testRestore, "RoundTrips": testRoundTrips,
 		"HungConnections": testHungConnections, "BlockedUser": testBlockedUser, "Parameters": testParameters,
+		"CrowdForPlaces": testCrowdForPlaces, "FrozenNodeWithAPlace": testFrozenNodeWithAPlace,
 	} {
 		d.exec(t, dropAll)
 		t.Run(name, func(t *testing.T) { run(t, d) })
