@@ -322,15 +322,18 @@ func (l *leg) loggedHangUp(p *peer) *protocol.CallEnd {
 func (l *leg) aboutEnd(s *Step, end protocol.CallEnd, talk time.Duration, q Quality) *Ended {
 	twoSided := l.anyPeer(func(p *peer) bool { return p.heard() && p.answered() })
 	twoSided = twoSided || l.may(standing.Bill)
+	oneSided := !twoSided || l.lacksFirstUser()
+	if oneSided {
+		q = q.fromTicket()
+	}
 	end.Talk = talk
 	e := &Ended{
 		End: end, Recovered: l.trust.proof != invited, Measured: l.own.Source == Measured,
-		OneSided:  !twoSided || l.lacksFirstUser(),
+		OneSided:  oneSided,
 		Estimated: q.Estimated, Doubt: q.Doubt, Correction: q.Correction, Unconfirmed: q.Unconfirmed, Media: q.Media,
 		Serial: l.serial(), ChannelID: l.channelID(),
 	}
-	if e.OneSided {
-		e.Estimated, e.Doubt = true, record.LostNodeDoubt
+	if oneSided {
 		e.Backing = l.backing(s)
 	}
 	if known := l.link.recalled; known != nil && e.Serial == 0 {

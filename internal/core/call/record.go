@@ -90,6 +90,16 @@ func (q Quality) asCorrection() Quality {
 	return q
 }
 
+// fromTicket returns the quality for a home that knows the other seats at best from a ticket. The home that has signed
+// it may not have noticed yet that one of them was gone.
+func (q Quality) fromTicket() Quality {
+	q.Estimated = true
+	if !q.Correction {
+		q.Doubt = record.LostNodeDoubt
+	}
+	return q
+}
+
 // awaitsAnother reports whether the return of a further member may still prove more of a stay's talk time.
 func (q Quality) awaitsAnother() bool { return q.Estimated && q.Unconfirmed > 0 }
 

@@ -97,11 +97,11 @@ func TestCallEndedEncoding(t *testing.T) {
 	s := stream(t, events.Config{Sinks: []events.SinkConfig{{Name: "paper", Sink: got, Batch: 1}}})
 	revisions := map[string]bool{}
 	for want, end := range map[string]protocol.CallEnd{
-		`"reason":"HUNG_UP","talk_ms":0,"ended_by":"caller"}`: {Reason: invitation.CallHungUp, By: invitation.Caller},
-		`"reason":"LOST","talk_ms":61000,"ended_by":"callee"}`: {
+		`"talk_ms":0,"ended_by":"caller"}`: {Reason: invitation.CallHungUp, By: invitation.Caller},
+		`"talk_ms":61000,"ended_by":"callee"}`: {
 			Reason: invitation.CallLost, By: invitation.Callee, Talk: 61 * time.Second,
 		},
-		`"reason":"HUNG_UP","talk_ms":0,"ended_by":"backend","text":"\"好\""}`: {Reason: invitation.CallHungUp, Text: `"好"`},
+		`"talk_ms":0,"ended_by":"backend","text":"\"好\""}`: {Reason: invitation.CallHungUp, Text: `"好"`},
 	} {
 		e := event(0, invitation.EventCallEnded)
 		e.CallEnd = &end

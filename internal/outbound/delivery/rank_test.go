@@ -1,9 +1,11 @@
 package delivery
 
 import (
+	"encoding/json"
 	"math"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"testing"
 	"time"
 
@@ -23,8 +25,8 @@ func descend(t *testing.T, all ...*protocol.Event) {
 	}
 }
 
-// TestRanksFollowTheTable lists the events of each kind as the manual does, from the strongest to the weakest.
-func TestRanksFollowTheTable(t *testing.T) {
+// TestRanksOfOtherEvents lists the events of each kind from the strongest to the weakest.
+func TestRanksOfOtherEvents(t *testing.T) {
 	const early, late = math.MinInt64, math.MaxInt64
 	ended := func(o invitation.Outcome, why invitation.Reason, at int64) *protocol.Event {
 		return &protocol.Event{Kind: invitation.EventEnded, Outcome: o, Reason: why, At: at}
@@ -41,44 +43,106 @@ func TestRanksFollowTheTable(t *testing.T) {
 		ended(invitation.Forgotten, 0, late),
 	)
 
-	var calls []*protocol.Event
-	for _, oneSided := range []bool{false, true} {
-		for _, why := range []invitation.CallEndReason{invitation.CallHungUp, invitation.CallLoggedOut, invitation.CallLost} {
-			for _, c := range [][2]bool{{false, true}, {false, false}, {true, true}, {true, false}} {
-				end := func(talk time.Duration, at int64) *protocol.Event {
-					return &protocol.Event{
-						Kind: invitation.EventCallEnded, CallEnd: &protocol.CallEnd{Reason: why, Talk: talk}, At: at,
-						OneSided: oneSided, Estimated: c[0], Correction: c[1],
-					}
-				}
-				switch {
-				case why == invitation.CallLost && !c[0]: // a loss is always an estimate
-				case c[0] && !oneSided:
-					calls = append(calls, end(math.MaxInt64, late), end(0, early))
-				default:
-					calls = append(calls, end(0, early), end(math.MaxInt64, late))
-				}
-			}
-		}
-	}
-	descend(t, calls...)
-
-	left := func(estimated, correction bool, ms int) *protocol.Event {
-		together := &protocol.Together{Talk: time.Duration(ms) * time.Millisecond, Estimated: estimated}
-		return &protocol.Event{
-			Kind: invitation.EventMemberLeft, CallEnd: new(protocol.CallEnd), Correction: correction,
-			Member: &protocol.MemberChange{Together: together},
-		}
-	}
-	descend(t,
-		left(false, false, 2), left(false, true, 1), left(true, true, 3), left(true, false, 5), left(true, false, 4),
-	)
 	descend(t,
 		&protocol.Event{Kind: invitation.EventMemberJoined, Member: new(protocol.MemberChange), At: 2_000},
 		&protocol.Event{Kind: invitation.EventGroupEnded, At: 1_000},
 	)
-	if call, stay := Rank(calls[5]), Rank(left(true, true, 3)); call != 26<<46 || stay != 2<<46+3 {
-		t.Errorf("ranks that back ends have stored have changed to %d and %d", call, stay)
+}
+
+// report returns a call_ended. An estimate has a doubt, which may be 0.
+func report(why invitation.CallEndReason, talk time.Duration, doubt ...time.Duration) *protocol.Event {
+	e := &protocol.Event{Kind: invitation.EventCallEnded, CallEnd: &protocol.CallEnd{Reason: why, Talk: talk}}
+	for _, e.Doubt = range doubt {
+		e.Estimated = true
+	}
+	return e
+}
+
+func oneSided(backing protocol.Backing, at int64, e *protocol.Event) *protocol.Event {
+	e.OneSided, e.Backing, e.At = true, backing, at
+	return e
+}
+
+func asStay(e protocol.Event) *protocol.Event {
+	together := &protocol.Together{Talk: e.CallEnd.Talk, Estimated: e.Estimated}
+	e.Kind, e.Member = invitation.EventMemberLeft, &protocol.MemberChange{Together: together}
+	return &e
+}
+
+func TestRanksFollowTheConfirmedTime(t *testing.T) {
+	const s, hungUp, loggedOut, lost = time.Second, invitation.CallHungUp, invitation.CallLoggedOut, invitation.CallLost
+	corrected := report(lost, 20*s, 0)
+	corrected.Correction = true
+	confirmed := []*protocol.Event{
+		report(hungUp, math.MaxInt64),
+		oneSided(protocol.ByTicket, 0, report(lost, 100*s, 70*s)),
+		report(lost, 23*s, 0),
+		report(hungUp, 20*s),
+		report(loggedOut, 20*s),
+		report(hungUp, 50*s, 30*s),
+		report(loggedOut, 20*s, 0),
+		corrected,
+		report(lost, 20*s, 0),
+		report(hungUp, s),
+		report(lost, 0, 70*s),
+	}
+	descend(t, append(confirmed,
+		oneSided(protocol.ByAccept, 1_000, report(hungUp, s, 0)),
+		oneSided(protocol.ByAccept, 2_000, report(hungUp, time.Hour, 0)),
+		oneSided(protocol.ByAccept, 0, report(lost, s, 0)),
+		oneSided(protocol.Unbacked, 0, report(hungUp, time.Hour, 0)),
+	)...)
+	var stays []*protocol.Event
+	for _, e := range confirmed {
+		stays = append(stays, asStay(*e))
+	}
+	descend(t, stays...)
+
+	// Back ends have stored these ranks from the previous release.
+	const weakestExactCall, weakestExactStay = 23 << 46, 3 << 46
+	const longestOneSidedCall, longestLostStay = 17<<46 - 1, 2<<46 + 1<<40
+	if Rank(confirmed[0]) >= weakestExactCall || Rank(stays[0]) >= weakestExactStay {
+		t.Error("a new event outranks an exact time of the previous release")
+	}
+	if last := len(stays) - 1; Rank(confirmed[last]) <= longestOneSidedCall || Rank(stays[last]) <= longestLostStay {
+		t.Error("a guess of the previous release outranks a new event")
+	}
+	if got := Rank(report(hungUp, 20*s)); got != 22<<46+1<<45+1<<20+21_900 {
+		t.Errorf("a rank that back ends have stored has changed to %d", got)
+	}
+}
+
+func TestBills(t *testing.T) {
+	billsOf := func(e *protocol.Event) (all []events.Bill, d events.Data) {
+		e.Caller, e.Callee = "ann", "ben"
+		var m events.Message
+		if err := json.Unmarshal(new(Settings).encode(e).Body, &m); err != nil {
+			t.Fatal(err)
+		}
+		return m.Data.AllBills(), m.Data
+	}
+	pair := report(invitation.CallHungUp, time.Minute)
+	pair.Serial = 7
+	stay, group, again := asStay(*pair), *pair, *pair
+	stay.Member.User, group.GroupCall, again.Serial = "ben", new(protocol.GroupCall), 8
+
+	ofPair, first := billsOf(pair)
+	if len(ofPair) != 2 || ofPair[0].User != "ann" || ofPair[0].TalkMs != 60_000 || ofPair[0].ID == ofPair[1].ID {
+		t.Fatalf("a call of two has the bills %+v", ofPair)
+	}
+	if ofStay, _ := billsOf(stay); !slices.Equal(ofStay, ofPair[1:]) {
+		t.Errorf("the same talk has the bills %+v in a member_left, and %+v in a call_ended", ofStay, ofPair[1:])
+	}
+	if ofGroup, _ := billsOf(&group); ofGroup != nil {
+		t.Errorf("the end of a group has the bills %+v", ofGroup)
+	}
+	if later, second := billsOf(&again); later[0].ID == ofPair[0].ID || second.RecordID == first.RecordID {
+		t.Errorf("two calls with one key have the bill %s and the record %s", later[0].ID, second.RecordID)
+	}
+	madeUp := oneSided(protocol.Unbacked, 0, report(invitation.CallHungUp, time.Hour, 0))
+	madeUp.Recovered = true
+	if bills, d := billsOf(madeUp); bills != nil || *d.TalkMs != 0 || d.UnconfirmedMs != time.Hour.Milliseconds() {
+		t.Errorf("a made-up call has the bills %+v, %d ms of talk, and %d ms unconfirmed", bills, *d.TalkMs, d.UnconfirmedMs)
 	}
 }
 

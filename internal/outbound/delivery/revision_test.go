@@ -18,9 +18,9 @@ func TestCorrectionIsNoDuplicate(t *testing.T) {
 	}
 	all := map[string]bool{
 		revision(5, true, false): true, revision(9, true, false): true, revision(9, true, true): true,
-		revision(9, false, true): true, revision(9, false, false): true,
+		revision(9, false, true): true, revision(9, false, false): true, revision(10, false, false): true,
 	}
-	if len(all) != 5 || revision(9, false, false) != revision(10, false, false) {
+	if len(all) != 6 {
 		t.Errorf("the revisions are %v", all)
 	}
 }

@@ -158,6 +158,18 @@ func addQualitySamples() {
 		ID: sampleID, Side: invitation.Callee,
 		Own: call.Seat{Occupant: call.Occupant{LegID: 7, Inputs: inputs, Quality: quality}},
 	}}}
+	samples["call_sync_serial"] = sample{peerwire.KindCall, &call.Envelope{From: address, To: address, Sync: &call.Sync{
+		ID: sampleID, Side: invitation.Callee, Own: call.Seat{Occupant: call.Occupant{LegID: 7}},
+		Identity: ticket.Identity{Serial: 1_800_000_000_000, ChannelID: "room"},
+		Group: &call.GroupSync{Group: ticket.Group{
+			Charter: ticket.Charter{ID: sampleID, Caller: "alice", Serial: 1_800_000_000_001},
+			Members: []ticket.Member{{User: "bob"}},
+		}},
+	}}}
+	eventSamples["serial"] = &protocol.Undelivered{Event: protocol.Event{
+		Kind: invitation.EventCallEnded, ID: sampleID, Caller: "alice",
+		Serial: 1_800_000_000_000, Backing: protocol.ByTicket, Doubt: 30 * time.Second,
+	}}
 	silent := call.Occupant{
 		LegID: 7, Inputs: invitation.Inputs{MicrophoneSilence: invitation.SilenceNoSignal},
 		Quality: &invitation.Quality{MicrophoneSilence: invitation.SilenceSystemMuted},

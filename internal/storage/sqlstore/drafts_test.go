@@ -87,15 +87,16 @@ func testDraftsWait(t *testing.T, d database) {
 func testDraftsOfRecordedEnds(t *testing.T, d database) {
 	s, ctx := d.open(t), t.Context()
 	a := process(s, "a.1")
-	must(t, a.Put(ctx, []saved.Draft{draft("ann"), draft("ben"), draft("cat"), draft("dan")}))
-	liar, group := callEnd("dan", invitation.CallHungUp, 0), callEnd("eve", invitation.CallHungUp, 1)
-	liar.OneSided = true
+	must(t, a.Put(ctx, []saved.Draft{draft("ann"), draft("ben"), draft("cat"), draft("dan"), draft("fay")}))
+	liar, group := callEnd("dan", invitation.CallHungUp, 0), callEnd("eve", invitation.CallHungUp, 2)
+	replayed := callEnd("fay", invitation.CallHungUp, 0)
+	liar.OneSided, replayed.Recovered = true, true
 	group.GroupCall = &protocol.GroupCall{ID: group.ID, Caller: group.Caller, Callee: group.Callee}
-	add(t, s, callEnd("ann", invitation.CallHungUp, 1), callEnd("ben", invitation.CallLost, 2),
-		callEnd("cat", invitation.CallLost, 1), liar, group)
-	same(t, "rows", d.count(t, "ringfleet_drafts"), 3)
+	add(t, s, callEnd("ann", invitation.CallHungUp, 2), callEnd("ben", invitation.CallLost, 2),
+		callEnd("cat", invitation.CallLost, 1), liar, group, replayed)
+	same(t, "rows", d.count(t, "ringfleet_drafts"), 4)
 	must(t, a.Put(ctx, []saved.Draft{draft("ann"), draft("eve")})) // these writes come after the ends
-	same(t, "events", settled(t, s, time.Hour), "cat=2 dan=2")
+	same(t, "events", settled(t, s, time.Hour), "cat=2 dan=2 fay=2")
 }
 
 func testErasedAndExpiredDrafts(t *testing.T, d database) {

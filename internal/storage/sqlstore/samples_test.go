@@ -52,7 +52,8 @@ var (
 			Local: 6, LocalCode: 1, Reason: 4, Unanswered: true, Ended: sampleTime(200),
 		},
 		{
-			ID: invitation.ID{0, 1, 1}, Caller: "alice", CallerDevice: "desk", Callee: "bob", CalleeDevice: "phone",
+			RecordID: invitation.ID{0, 1, 1},
+			ID:       invitation.ID{0, 1, 1}, Caller: "alice", CallerDevice: "desk", Callee: "bob", CalleeDevice: "phone",
 			ChannelID: "房间-7", Outcome: 1, Local: 3, Sent: sampleTime(95), Ring: 4 * time.Second, Ended: sampleTime(100),
 			Call: &protocol.CallEnd{Reason: 1, By: 2, Talk: 61_500 * time.Millisecond}, CallEnded: sampleTime(162),
 		},
@@ -65,7 +66,8 @@ var (
 	}
 	// sampleLimited and sampleOrder are in the samples from format 3 on.
 	sampleLimited = sqlstore.Record{
-		ID: invitation.ID{0, 5, 5}, Caller: "zoe", Callee: "fred", CalleeDevice: "phone", Outcome: 1, Ended: sampleTime(260),
+		RecordID: invitation.ID{0, 5, 5},
+		ID:       invitation.ID{0, 5, 5}, Caller: "zoe", Callee: "fred", CalleeDevice: "phone", Outcome: 1, Ended: sampleTime(260),
 		Call: &protocol.CallEnd{Reason: 1, Talk: 20 * time.Second, TimeLimit: true}, CallEnded: sampleTime(290),
 		Estimated: true, Unconfirmed: 10 * time.Second, Media: 3,
 	}
@@ -79,7 +81,8 @@ var (
 	sampleLogout = sqlstore.Logout{User: "fred", Device: "phone", Through: 1 << 42, At: sampleTime(290)}
 	// sampleMeasured is in the samples from format 7 on.
 	sampleMeasured = sqlstore.Record{
-		ID: invitation.ID{0, 7, 7}, Caller: "kim", Callee: "lee", CalleeDevice: "phone", Outcome: 1, Ended: sampleTime(261),
+		RecordID: invitation.ID{0, 7, 7},
+		ID:       invitation.ID{0, 7, 7}, Caller: "kim", Callee: "lee", CalleeDevice: "phone", Outcome: 1, Ended: sampleTime(261),
 		Call: &protocol.CallEnd{Reason: 1, By: 1, Talk: 20 * time.Second}, CallEnded: sampleTime(281),
 		CallerQuality: &invitation.Quality{Microphone: 3, Poor: 20 * time.Second},
 		CalleeQuality: &invitation.Quality{
@@ -89,7 +92,8 @@ var (
 	}
 	// sampleWithoutMedia is in the samples from format 10 on.
 	sampleWithoutMedia = sqlstore.Record{
-		ID: invitation.ID{0, 10, 10}, Caller: "max", Callee: "ned", CalleeDevice: "phone", Outcome: 1, Ended: sampleTime(262),
+		RecordID: invitation.ID{0, 10, 10},
+		ID:       invitation.ID{0, 10, 10}, Caller: "max", Callee: "ned", CalleeDevice: "phone", Outcome: 1, Ended: sampleTime(262),
 		Call: &protocol.CallEnd{Reason: 1, Talk: 25 * time.Second, NoMedia: true}, CallEnded: sampleTime(287),
 		Media: 2, CallerMediaTime: new(15 * time.Second), CalleeMediaTime: new(time.Duration(0)),
 	}
@@ -153,11 +157,36 @@ func fillSample(t *testing.T, s *sqlstore.Store) {
 		e.At = sampleTime(352).UnixMicro()
 		add(t, s, e)
 	}
+	add(t, s, sampleCallsWithOneID()...)
 	fillUnsent(t, s)
 	_, err := s.EraseUser(ctx, "erased", sampleTime(400))
 	must(t, err)
 	request(t, s, sampleTime(0), "sample", 30*day)
 	request(t, s, sampleTime(0), "sample", 7*day)
+}
+
+// sampleCallsWithOneID returns events that are in the samples from format 13 on.
+func sampleCallsWithOneID() []*protocol.Event {
+	accepted := ended("again", "pia", "quin", invitation.Accepted, 0)
+	accepted.At = sampleTime(353).UnixMicro()
+	first, second := callEnded(accepted, 40, true), callEnded(accepted, 9, false)
+	first.Serial, second.Serial = uint64(sampleTime(352).UnixMilli()), uint64(sampleTime(399).UnixMilli())
+	first.Estimated, first.Backing, first.Doubt = true, protocol.ByTicket, 30*time.Second
+	return []*protocol.Event{accepted, first, second}
+}
+
+func checkSampleSerials(t *testing.T, s *sqlstore.Store) {
+	t.Helper()
+	same(t, "calls with one id", talks(t, s, "pia"), "=9 again=40~")
+	for talk, want := range []string{5: "=9 again=40~", 15: "=9 again=15"} {
+		if e := sampleCallsWithOneID()[1]; want != "" {
+			add(t, s, &protocol.Event{
+				Kind: e.Kind, ID: e.ID, At: e.At, Caller: e.Caller, Callee: e.Callee, Serial: e.Serial,
+				CallEnd: &protocol.CallEnd{Talk: time.Duration(talk) * time.Second},
+			})
+			same(t, "after an exact time", talks(t, s, "pia"), want)
+		}
+	}
 }
 
 // checkSample reads the rows of format 1, and then changes them to see that their keys are still right.
@@ -296,6 +325,9 @@ func testSamples(t *testing.T, fresh database) {
 		}
 		s := d.open(t)
 		checkSample(t, s)
+		if format >= 13 {
+			checkSampleSerials(t, s)
+		}
 		if format >= 12 {
 			checkSampleSession(t, d, s)
 		}

@@ -1,6 +1,7 @@
 package stories
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"io"
@@ -94,6 +95,7 @@ func (w *world) receiveEvents(from *process, body []byte) error {
 				continue // it only frees a reservation, and the call may still begin; see docs/backends/limits.md
 			}
 			e.ID, e.At = message.ID, w.now()
+			e.Invitation = cmp.Or(e.ChannelID, e.Invitation) // see dialOptions
 			e.Type = strings.TrimPrefix(message.Type, "com.ringfleet.invitation.")
 			w.chronicle.Events = append(w.chronicle.Events, e)
 			if slices.Contains([]string{"call_ended", "member_joined", "member_left"}, e.Type) {

@@ -1,6 +1,7 @@
 package stories
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -16,6 +17,7 @@ type call struct {
 	*client.Call
 	app     *app
 	id      string     // that the back end has for the call
+	channel string     // in a story with lies it replaces the id
 	ring    *ring      // by which it rings here; nil: this app has dialed or joined
 	leg     *judge.Leg // nil before the answer
 	joined  bool
@@ -32,6 +34,7 @@ func (a *app) watch(sdk *client.Call) *call {
 	}
 	w := a.world
 	c := &call{Call: sdk, app: a, id: sdk.ID().String(), hungUp: judge.Never, hears: map[string]bool{}}
+	c.channel = w.channel
 	a.calls = append(a.calls, c)
 	sdk.OnMembers(func([]invitation.Member) { w.poke() })
 	w.background.Go(func() {
@@ -53,6 +56,7 @@ func (c *call) observe() {
 	} else if !c.Open() {
 		c.id = c.ID().String()
 	}
+	c.id = cmp.Or(c.channel, c.id)
 	done, cancel := context.WithCancel(w.ctx)
 	cancel()                      // so that Answered and Ended do not wait
 	answer, _ := c.Answered(done) // without an answer it returns one that is not accepted

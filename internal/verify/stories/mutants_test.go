@@ -45,6 +45,16 @@ var mutants = []mutant{
 		File: root + "internal/core/call/no_media.go",
 		Old:  ` && !o.Hold`,
 	}},
+	{"calls with one key have one id", 1, judge.Billed, edits.Edit{
+		File: root + "internal/core/call/identity.go",
+		Old:  `if s.View.LacksSerials {`,
+		New:  `if s.WallClock > 0 {`,
+	}},
+	{"an old ticket outranks a longer estimate", 1, judge.Billed, edits.Edit{
+		File: root + "internal/outbound/delivery/rank.go",
+		Old:  `weight(!t.Estimated, ExactScore) +`,
+		New:  `weight(!t.Estimated, 1000*ExactScore) +`,
+	}},
 	{"ended_by is swapped", 1, judge.CallEnded, edits.Edit{
 		File: root + "internal/outbound/delivery/encode.go",
 		Old:  `case by == invitation.Caller:`,
@@ -85,6 +95,9 @@ func (m mutant) search(t *testing.T) {
 	const most = 200 // seeds
 	for seed := m.seed; seed < m.seed+most; seed++ {
 		story := stories.Draw(seed)
+		if m.check == judge.Billed {
+			story = stories.DrawLies(seed)
+		}
 		if !fails(m.try(t, story), m.check) {
 			continue
 		}

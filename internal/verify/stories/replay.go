@@ -6,14 +6,12 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/verify/stories/judge"
 	frames "github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // This file is a modified app. It keeps a Leg with its ticket, and sends it again after the call is over.
-
-// replayTime is how long a modified app says that it is in the call.
-const replayTime = 6500 * time.Millisecond
 
 // keptLeg is a Leg that an app could have sent at an earlier time.
 type keptLeg struct {
@@ -27,17 +25,28 @@ func (a *app) keepTicket(Step) {
 	if c == nil || !a.canAct() {
 		return
 	}
-	sent, received := a.lastWire().recorded()
+	if all := a.lastWire().ticketsOf(c); len(all) > 0 {
+		leg := all[len(all)-1]
+		leg.Talk = c.Talk()
+		a.person.kept = &keptLeg{Leg: leg, call: c}
+	}
+}
+
+// ticketsOf returns the last Leg that the app has sent for a call on this wire: as it was, and then with each ticket
+// that the app has received there.
+func (c *wire) ticketsOf(of *call) (all []protocol.Leg) {
+	sent, received := c.recorded()
 	var leg *protocol.Leg
 	for data := range messages(sent) {
 		f, err := frames.DecodeUp(frames.Binary, data)
-		if talk := f.Up.Talk; err == nil && talk != nil && talk.Leg != nil && talk.Leg.ID == c.ID() {
+		if talk := f.Up.Talk; err == nil && talk != nil && talk.Leg != nil && talk.Leg.ID == of.ID() {
 			leg = talk.Leg
 		}
 	}
 	if leg == nil {
-		return
+		return nil
 	}
+	all = append(all, *leg)
 	for data := range messages(received) {
 		f, err := frames.DecodeDown(frames.Binary, data)
 		if err != nil || f.Down.Talk == nil {
@@ -45,10 +54,10 @@ func (a *app) keepTicket(Step) {
 		}
 		if view := f.Down.Talk.View; view != nil && view.ID == leg.ID && view.Ticket != "" {
 			leg.Ticket = view.Ticket
+			all = append(all, *leg)
 		}
 	}
-	leg.Talk = c.Talk()
-	a.person.kept = &keptLeg{Leg: *leg, call: c}
+	return all
 }
 
 // replayAdd asks the node to add a user to the call of the kept Leg.
@@ -87,7 +96,7 @@ func (a *app) replay(s Step, ring func(request uint64, add protocol.Add) frames.
 		frames.ClientFrame{Up: protocol.Up{Talk: &protocol.Talk{Leg: &kept.Leg}}},
 		ring(unusedID+uint64(len(w.rings)), add),
 	)
-	time.AfterFunc(replayTime, func() { w.post(func() { a.endReplay(kept.Leg) }) })
+	time.AfterFunc(judge.ReplayTime, func() { w.post(func() { a.endReplay(kept.Leg) }) })
 }
 
 // endReplay hangs a replayed Leg up. Until then its user is busy, as after any Leg that a device makes up.

@@ -1,6 +1,7 @@
 package stories
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
@@ -68,11 +69,11 @@ func (a *app) dial(s Step) {
 	if !a.canDial(s.Args) {
 		return
 	}
-	w := a.world
+	w, options := a.world, a.dialOptions()
 	r := w.newRing(a.person.user, s.Args[0])
 	w.background.Go(func() {
 		var answer client.Answer
-		sdk, err := a.client.Call(w.ctx, invitation.User(r.Callee), client.CallOptions{})
+		sdk, err := a.client.Call(w.ctx, invitation.User(r.Callee), options)
 		if err == nil {
 			w.post(func() { r.from, r.Sent = a.watch(sdk), sdk.ID().String() })
 			answer, err = sdk.Answered(w.ctx)
@@ -89,7 +90,7 @@ func (a *app) dialSeveral(s Step, open bool) {
 	if !a.canDial(s.Args) {
 		return
 	}
-	w := a.world
+	w, options := a.world, a.dialOptions()
 	var rings []*ring
 	var callees []invitation.User
 	for _, callee := range s.Args {
@@ -103,7 +104,7 @@ func (a *app) dialSeveral(s Step, open bool) {
 		dial = a.client.CallOpen
 	}
 	w.background.Go(func() {
-		sdk, err := dial(w.ctx, callees, client.CallOptions{})
+		sdk, err := dial(w.ctx, callees, options)
 		if err != nil {
 			for _, r := range rings {
 				w.endRing(r, resultOf(client.Answer{}, err))
@@ -184,7 +185,7 @@ func (a *app) rings(sdk *client.Call) {
 	c.ring.Rang = min(c.ring.Rang, a.world.now())
 	a.world.lookAtRing(c)
 	if c.ring.Open && c.ring.from != nil && !sdk.GroupID().IsZero() {
-		c.ring.from.id = sdk.GroupID().String() // the caller's app learns it only with the answer
+		c.ring.from.id = cmp.Or(c.channel, sdk.GroupID().String()) // the caller's app learns it only with the answer
 	}
 }
 

@@ -20,7 +20,7 @@ import (
 var (
 	from    = flag.Uint64("stories.from", 1, "the first seed")
 	count   = flag.Uint64("stories.count", testmain.Pick[uint64](8, 100), "the number of seeds")
-	draw    = flag.String("stories.draw", "", "play only the random stories about \"calls\" or about \"rings\"")
+	draw    = flag.String("stories.draw", "", "play only the random stories about \"calls\", \"rings\" or \"lies\"")
 	file    = flag.String("stories.file", "", "play the story in this file instead of random stories")
 	trace   = flag.Bool("stories.trace", false, "print each step, and all that the apps and the back end see")
 	shorten = flag.Int64("stories.shorten", 3, "remove the needless steps of this many stories that fail")
@@ -62,13 +62,16 @@ func TestStories(t *testing.T) {
 			for i := next.Add(1); i <= *count; i = next.Add(1) {
 				runSeed(t, "calls", stories.Draw, *from+i-1)
 				runSeed(t, "rings", stories.DrawRings, *from+i-1)
+				if i%4 == 1 || *draw == "lies" {
+					runSeed(t, "lies", stories.DrawLies, *from+i-1)
+				}
 			}
 		})
 	}
 	workers.Wait()
 }
 
-// runSeed plays the story that one of the two draws has for a seed, unless the flags select the other draw.
+// runSeed plays the story that one of the draws has for a seed, unless the flags select another draw.
 func runSeed(t *testing.T, name string, storyOf func(uint64) stories.Story, seed uint64) {
 	if *draw == "" || *draw == name {
 		flags := fmt.Sprintf("-stories.draw %s -stories.from %d -stories.count 1", name, seed)

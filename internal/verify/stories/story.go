@@ -44,6 +44,7 @@ type Story struct {
 	Desk     string        // the user whose apps have call waiting; "": nobody
 	Steps    []Step        // the earliest first
 	WithTwin bool          // it is a story of two, which also runs after a declined add
+	Lies     bool          // the apps are modified: they use their keys again, and may replay tickets
 
 	LowLimits bool // each user but zoe may begin two calls at once, and one a minute
 }
@@ -75,6 +76,9 @@ func (s Story) String() string {
 	}
 	if s.LowLimits {
 		text.WriteString(" low-limits=true")
+	}
+	if s.Lies {
+		text.WriteString(" lies=true")
 	}
 	text.WriteString("\n")
 	for _, step := range s.Steps {
@@ -129,6 +133,8 @@ func (s *Story) parseSettings(words []string) (err error) {
 			s.Desk, err = value, oneOf(value, users...)
 		case "low-limits":
 			s.LowLimits, err = strconv.ParseBool(value)
+		case "lies":
+			s.Lies, err = strconv.ParseBool(value)
 		case "twin":
 			s.WithTwin, err = strconv.ParseBool(value)
 		default:

@@ -53,6 +53,9 @@ var userVerbs = map[string]verb{
 	"replays":      {"user", withApp((*app).replayAdd)},
 	"resends":      {"user", withApp((*app).replaySend)},
 
+	"repeats-end":  {"count", withApp((*app).repeatEnd)},
+	"repeats-call": {"count", withApp((*app).repeatCall)},
+
 	"dials-team":  {"users", withApp((*app).dialTeam)},
 	"wants-quiet": {"duration", withApp((*app).wantQuiet)},
 

@@ -49,6 +49,9 @@ func (a *app) connect(ctx context.Context, _, _ string) (net.Conn, error) {
 	w.mu.Unlock()
 	go c.carry(appEnd, nodeEnd, &c.sent)
 	go c.carry(nodeEnd, appEnd, &c.received)
+	if w.story.Lies {
+		return &keyReuser{Conn: conn}, nil
+	}
 	return conn, nil
 }
 

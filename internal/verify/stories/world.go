@@ -35,7 +35,8 @@ type world struct {
 	people    map[string]*person
 	apps      []*app // also those that have stopped
 	rings     []*ring
-	requests  int // to the API
+	requests  int    // to the API
+	channel   string // see dialOptions
 	lastStep  judge.Time
 	flows     map[[2]*call]*judge.Flow // the media that is connected now
 
@@ -69,6 +70,7 @@ func Play(t *testing.T, story Story, trace bool) *judge.Chronicle {
 		NoMedia:      cmp.Or(story.NoMedia, defaultNoMedia),
 		Desk:         story.Desk,
 		LowLimits:    story.LowLimits,
+		Lies:         story.Lies,
 		Apart:        [2]string{ben, eve},
 	}
 	synctest.Test(t, func(t *testing.T) {

@@ -56,3 +56,15 @@ func TestChangedTicketDoesNotOpen(t *testing.T) {
 		}
 	}
 }
+
+func TestIdentityOutlastsATicket(t *testing.T) {
+	identity := ticket.Identity{Serial: 1_800_000_000_000, ChannelID: "room"}
+	pair := *content
+	pair.Identity = identity
+	group := &ticket.Group{Charter: ticket.Charter{Serial: identity.Serial}, Detailed: true, Rebuilt: true}
+	for _, want := range []*ticket.Ticket{&pair, {Identity: identity, Unpaired: "bob"}, {Unpaired: "bob"}, {Group: group}} {
+		if got := keys.Open(holder, keys.Seal(holder, want)); !reflect.DeepEqual(got, want) {
+			t.Errorf("got %+v, want %+v", got, want)
+		}
+	}
+}

@@ -39,6 +39,9 @@ const (
 	longestRing    = 95 * time.Second
 )
 
+// ReplayTime is how long a modified app says that it is in a call which is over.
+const ReplayTime = 6500 * time.Millisecond
+
 // The limits of the users in a story with low limits.
 const (
 	LowBurst    = 2           // the calls that a user may begin at once
@@ -65,6 +68,7 @@ type Chronicle struct {
 	Apart        [2]string     // the users whom may-invite keeps apart
 	Desk         string        // the user whose apps have call waiting
 	LowLimits    bool          // the users have [LowBurst] and [LowInterval]
+	Lies         bool          // modified apps use their keys again, and show old tickets
 	LastStep     Time          // of the story; what follows only ends the calls
 	End          Time
 
@@ -87,6 +91,7 @@ type Chronicle struct {
 
 	Explanation string // the last one that the back end has asked for
 	Events      []Event
+	Bills       []Bill              // that the manual's recipe has kept
 	History     map[string][]Record // by user
 	Logs        map[string][]Record // by user; without Call and the fields of the estimate
 	MissedCalls map[string][]Record // by user; with Invitation, Missed and Members
@@ -289,6 +294,8 @@ type Event struct {
 	At   Time   `json:"-"`
 
 	Invitation        string   `json:"invitation"`
+	ChannelID         string   `json:"channel_id"`
+	Bills             []Bill   `json:"bills"`
 	CallID            string   `json:"call_id"`
 	Caller            string   `json:"caller"`
 	Callee            string   `json:"callee"`
@@ -313,6 +320,16 @@ type Event struct {
 	Others            string   `json:"others"`
 	ReturnReason      string   `json:"return_reason"`
 	Callees           []Callee `json:"callees"`
+}
+
+// Bill is an entry of the bills of an event.
+type Bill struct {
+	Call      string `json:"-"`
+	ID        string `json:"id"`
+	Rank      int64  `json:"rank"`
+	User      string `json:"user"`
+	TalkMs    int64  `json:"talk_ms"`
+	Estimated bool   `json:"estimated"`
 }
 
 // Callee is an entry in a group_ended event.

@@ -112,7 +112,7 @@ func (t *trial) checkAppTalk(l *Leg) {
 }
 
 func (t *trial) checkRecords(call string) {
-	ofUsers := []Check{History, CallLog, MemberLeft, Members, Estimate, Unconfirmed, Media, MediaTime}
+	ofUsers := []Check{History, CallLog, MemberLeft, Billed, Members, Estimate, Unconfirmed, Media, MediaTime}
 	why := cmp.Or(
 		when(len(t.usersIn(call)) < 2, "only one app has shown the call"),
 		when(t.mayLackRecords(call), "a node was killed before it had saved the call"),
@@ -131,6 +131,7 @@ func (t *trial) checkRecords(call string) {
 		t.checkHistory(legs)
 		t.checkMemberEvents(legs)
 		t.checkMembers(legs)
+		t.checkBills(legs)
 	}
 }
 

@@ -31,6 +31,7 @@ const (
 	Pushed      Check = "pushes"
 	CallEnded   Check = "call_ended"
 	MemberLeft  Check = "member events"
+	Billed      Check = "bills"
 	Estimate    Check = "estimated"
 	Unconfirmed Check = "unconfirmed_ms"
 	Media       Check = "media"
@@ -42,8 +43,8 @@ const (
 // Checks lists all checks.
 var Checks = []Check{
 	Busy, Answer, RingLasts, RingShows, RingEnds, Return, Consent, Join, Roster, EndCause, NotAlone, Obeyed, Released,
-	AppTalk, History, CallLog, Missed, Members, Pushed, CallEnded, MemberLeft, Estimate, Unconfirmed, Media, MediaTime,
-	NoMedia, SameAsPair,
+	AppTalk, History, CallLog, Missed, Members, Pushed, CallEnded, MemberLeft, Billed, Estimate, Unconfirmed, Media,
+	MediaTime, NoMedia, SameAsPair,
 }
 
 // Ruling is the result of one check for one call. For the checks of rings, each ring is a call.
@@ -100,9 +101,14 @@ type trial struct {
 	Verdict
 }
 
-// Judge runs all checks but SameAsPair, which [Compare] runs.
+// Judge runs all checks but SameAsPair, which [Compare] runs. In a story with lies it checks only the bills.
 func Judge(c *Chronicle) Verdict {
 	t := &trial{Chronicle: c}
+	t.checkStrayBills()
+	if c.Lies {
+		t.checkLiars()
+		return t.Verdict
+	}
 	for _, r := range c.Rings {
 		t.checkRing(r)
 	}

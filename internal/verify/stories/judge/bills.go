@@ -1,0 +1,78 @@
+package judge
+
+import (
+	"slices"
+	"time"
+)
+
+// This file checks what a back end has that follows the manual's recipe for bills.
+
+// BillsOf returns the bills that the back end has kept for a user in a call.
+func (c *Chronicle) BillsOf(user, call string) []Bill {
+	return slices.DeleteFunc(slices.Clone(c.Bills), func(b Bill) bool { return b.User != user || b.Call != call })
+}
+
+// checkBills checks the bills of the user who has the given legs.
+func (t *trial) checkBills(legs []*Leg) {
+	user, call := legs[0].user(), legs[0].Call
+	s, bills := aboutLeg(Billed, legs[0]), t.BillsOf(user, call)
+	t.expect(s, len(bills) <= len(legs), "%s has %d bills for %d times in the call", user, len(bills), len(legs))
+	// Old tickets can prove the time up to a crash, and so make the record exact that was an estimate.
+	mayBeShown := t.Lies && t.outages().touches(t.spanOf(call).extended(callGrace))
+	var sum, bound time.Duration
+	for _, b := range bills {
+		sum += ms(b.TalkMs)
+		bound += t.allowTalkError(s, legs, b.Estimated || mayBeShown)
+		t.checkNotLowered(s, b)
+	}
+	together := t.together(legs)
+	right := together.recorded()
+	if t.Lies {
+		right.Most += ReplayTime
+	}
+	t.expect(s, right.errorOf(sum) <= max(bound, atOnce), "%s's %d bills have %v, not %v", user, len(bills), round(sum), right)
+}
+
+func (s Span) extended(by time.Duration) Span { return Span{s.From, s.To + by} }
+
+// checkNotLowered checks that no event has had an exact time above the bill that is kept.
+func (t *trial) checkNotLowered(s subject, kept Bill) {
+	for _, e := range t.Events {
+		for _, b := range e.Bills {
+			lowered := b.ID == kept.ID && !b.Estimated && ms(b.TalkMs-kept.TalkMs) > atOnce
+			t.expect(s, !lowered, "%s's exact %v has become %v", b.User, round(ms(b.TalkMs)), round(ms(kept.TalkMs)))
+		}
+	}
+}
+
+// checkStrayBills checks that nobody pays for a call that no app has had.
+func (t *trial) checkStrayBills() {
+	for _, b := range t.Bills {
+		if len(t.legsIn(b.Call)) == 0 {
+			s := subject{check: Billed, call: b.Call}
+			t.expect(s, ms(b.TalkMs) <= atOnce, "%s pays %v for a call that no app has shown", b.User, ms(b.TalkMs))
+		}
+	}
+}
+
+// checkLiars checks the bills of all calls, and that each user's history has the same time in all.
+func (t *trial) checkLiars() {
+	for _, call := range t.Calls() {
+		for _, user := range t.usersIn(call) {
+			t.checkBills(t.legsOf(user, call))
+		}
+	}
+	for user, records := range t.History {
+		var recorded, billed time.Duration
+		for _, r := range records {
+			recorded += r.Talk
+		}
+		for _, b := range t.Bills {
+			if b.User == user {
+				billed += ms(b.TalkMs)
+			}
+		}
+		t.expect(subject{check: History, call: user}, (recorded-billed).Abs() <= atOnce,
+			"%s's history has %v, and the bills have %v", user, round(recorded), round(billed))
+	}
+}
