@@ -6,8 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -256,7 +256,7 @@ func (g *GroupInvitation) send(ctx context.Context, members []*LocalInvitation) 
 func (g *GroupInvitation) prepare(l *LocalInvitation) {
 	l.content, l.channelID, l.timers = g.content, g.channelID, &g.timers
 	l.video, l.profile = g.video, g.profile
-	l.key, l.keySet = invitation.NewID(l.peer, invitation.Device(strconv.Itoa(int(l.round))), g.name).String(), true
+	l.key, l.keySet = wire.TeamKey(g.name, l.peer, int(l.round)), true
 }
 
 // CalleeError says why one callee of a [GroupInvitation] was not called.

@@ -23,6 +23,9 @@ func (h *Handlers) sendGroup(ctx context.Context, r *apipb.SendGroupRequest) (*a
 	if found != nil || err != nil { // it was sent before
 		return &apipb.SendGroupResponse{Group: found}, err
 	}
+	if err := h.checkUnused(ctx, groupKey(r.GetCaller(), r.GetKey()), usersOf(r.GetCallees())...); err != nil {
+		return nil, err
+	}
 	sent, err := h.sendGroupHere(ctx, r)
 	if err != nil {
 		return nil, err

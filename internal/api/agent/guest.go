@@ -57,6 +57,11 @@ func (h *Handlers) ringMember(
 	if refusal != nil {
 		return nil, refusal
 	}
+	if !isReturn(how) { // the nodes choose the key of a return
+		if err := h.checkUnused(ctx, callKey{caller: terms.Caller, key: send.GetKey()}); err != nil {
+			return nil, err
+		}
+	}
 	send.Video, send.ChannelId, send.CallerName = g.Video, g.ChannelID, g.Members[0].Name
 	if m := g.Find(how.Returned.From); m != nil {
 		m.Rings = false // the members wait for that user only until the return has begun

@@ -26,6 +26,9 @@ func (h *Handlers) send(ctx context.Context, r *apipb.SendInvitationRequest) (*a
 	if found, err := h.known(ctx, &terms); found != nil || err != nil {
 		return &apipb.SendInvitationResponse{Invitation: found}, err
 	}
+	if err := h.checkUnused(ctx, callKey{caller: terms.Caller, key: r.GetKey()}); err != nil {
+		return nil, err
+	}
 	out, err := h.sendAdding(ctx, r, nil)
 	if err != nil {
 		return nil, err
