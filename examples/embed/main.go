@@ -51,30 +51,35 @@ func decide(_ context.Context, q invitation.Question) (invitation.Decision, erro
 	return invitation.Decision{Allow: true}, nil
 }
 
-// bills keeps one row for each answered call.
+// bills keeps one row for each user of each answered call.
 type bills struct{ db *sql.DB }
 
-const createCalls = `CREATE TABLE IF NOT EXISTS calls (
-	id TEXT PRIMARY KEY, rank BIGINT NOT NULL, caller TEXT NOT NULL, talk_ms BIGINT NOT NULL, one_sided BOOLEAN NOT NULL)`
+const createBills = `CREATE TABLE IF NOT EXISTS bills (
+	id TEXT PRIMARY KEY, rank BIGINT NOT NULL, user_id TEXT NOT NULL, talk_ms BIGINT NOT NULL, channel_id TEXT
+);`
 
-// An event can be repeated or corrected. Of two events with one id, the higher rank wins.
-const keepCall = `INSERT INTO calls VALUES ($1, $2, $3, $4, $5) ON CONFLICT (id) DO UPDATE
-	SET rank = excluded.rank, talk_ms = excluded.talk_ms, one_sided = excluded.one_sided
-	WHERE excluded.rank > calls.rank`
+// A bill can be repeated or corrected. Of two bills with one id, the higher rank wins.
+const keepBill = `INSERT INTO bills VALUES ($1, $2, $3, $4, $5)
+	ON CONFLICT (id) DO UPDATE SET
+		rank = excluded.rank,
+		talk_ms = excluded.talk_ms,
+		channel_id = coalesce(nullif(excluded.channel_id, ''), bills.channel_id)
+	WHERE excluded.rank > bills.rank;`
 
-const sumCalls = `SELECT count(*), coalesce(sum(talk_ms), 0) FROM calls WHERE caller = $1 AND NOT one_sided`
+const sumBills = `SELECT count(*), coalesce(sum(talk_ms), 0) FROM bills WHERE user_id = $1`
 
-// Deliver stores call_ended events. After an error the node delivers them again.
+// Deliver stores the bills of events. After an error the node delivers the events again.
 func (b bills) Deliver(ctx context.Context, batch []events.Encoded) error {
 	for _, encoded := range batch {
 		var event events.Message
 		if err := json.Unmarshal(encoded.Body, &event); err != nil {
 			return err
 		}
-		call := event.Data
-		_, err := b.db.ExecContext(ctx, keepCall, event.ID, call.Rank, call.Caller, call.TalkMs, call.OneSided)
-		if err != nil {
-			return err
+		for _, bill := range event.Data.AllBills() {
+			_, err := b.db.ExecContext(ctx, keepBill, bill.ID, bill.Rank, bill.User, bill.TalkMs, event.Data.ChannelID)
+			if err != nil {
+				return err
+			}
 		}
 	}
 	return nil
@@ -88,7 +93,7 @@ func (b bills) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	var calls, talkMs int64
-	if err := b.db.QueryRowContext(r.Context(), sumCalls, string(who.User)).Scan(&calls, &talkMs); err != nil {
+	if err := b.db.QueryRowContext(r.Context(), sumBills, string(who.User)).Scan(&calls, &talkMs); err != nil {
 		http.Error(w, "try again later", http.StatusServiceUnavailable)
 		return
 	}
@@ -103,7 +108,7 @@ func serve(ctx context.Context, listener net.Listener, api *ringfleet.APIConfig)
 	}
 	defer func() { _ = db.Close() }()
 	db.SetMaxOpenConns(1) // SQLite has one writer
-	if _, err := db.Exec(createCalls); err != nil {
+	if _, err := db.Exec(createBills); err != nil {
 		return err
 	}
 	store, err := sqlite.Open("ringfleet.db")
@@ -116,7 +121,9 @@ func serve(ctx context.Context, listener net.Listener, api *ringfleet.APIConfig)
 		Authenticator: users,
 		Decide:        decide,
 		Events: events.Config{Sinks: []events.SinkConfig{
-			{Name: "bills", Sink: bills{db}, Kinds: []invitation.EventKind{invitation.EventCallEnded}},
+			{Name: "bills", Sink: bills{db}, Kinds: []invitation.EventKind{
+				invitation.EventCallEnded, invitation.EventMemberLeft,
+			}},
 		}},
 		Store:   store,
 		API:     api,

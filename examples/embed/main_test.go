@@ -115,14 +115,14 @@ func TestCallIsBilledAcrossARestart(t *testing.T) {
 	outgoing.HangUp("")
 
 	const oneCall = "calls: 1,"
-	for poll := time.Tick(10 * time.Millisecond); !strings.HasPrefix(p.bill(ctx, t, "alices-token"), oneCall); {
+	for poll := time.Tick(10 * time.Millisecond); !strings.HasPrefix(p.bill(ctx, t, "bobs-token"), oneCall); {
 		<-poll
 	}
 	alice.Close()
 	bob.Close()
 	p.stop()
 	p = start(t)
-	for token, want := range map[string]string{"alices-token": oneCall, "bobs-token": "calls: 0,", "": "sign in"} {
+	for token, want := range map[string]string{"alices-token": oneCall, "bobs-token": oneCall, "": "sign in"} {
 		if got := p.bill(ctx, t, token); !strings.HasPrefix(got, want) {
 			t.Errorf("the bill for the token %q is %q, want %q", token, got, want)
 		}
@@ -154,27 +154,44 @@ func TestStrangersAreRefused(t *testing.T) {
 	}
 }
 
+func TestTheSQLIsTheManualsRecipe(t *testing.T) {
+	page, err := os.ReadFile("../../docs/backends/events.md")
+	check(t, err)
+	words := func(text string) string { return strings.Join(strings.Fields(text), " ") }
+	for _, statement := range []string{strings.Replace(createBills, "IF NOT EXISTS", "", 1), keepBill} {
+		if !strings.Contains(words(string(page)), words(statement)) {
+			t.Errorf("docs/backends/events.md lacks the statement %s", statement)
+		}
+	}
+}
+
+// billsOf returns the bills of a call between bob and alice.
+func billsOf(call string, rank, talkMs int64) *[]events.Bill {
+	return &[]events.Bill{
+		{ID: call + "1", Rank: rank, User: "bob", TalkMs: talkMs},
+		{ID: call + "2", Rank: rank, User: "alice", TalkMs: talkMs},
+	}
+}
+
 func TestBillKeepsTheHigherRank(t *testing.T) {
 	db, err := sql.Open("sqlite", filepath.Join(t.TempDir(), "bills.db"))
 	check(t, err)
 	defer func() { _ = db.Close() }()
-	_, err = db.Exec(createCalls)
+	_, err = db.Exec(createBills)
 	check(t, err)
 	for _, step := range []struct {
-		name, id     string
-		rank, talkMs int64
-		oneSided     bool
-		want         string
+		name  string
+		bills *[]events.Bill
+		want  string
 	}{
-		{"an estimate", "a", 2, 9000, false, "calls: 1, talk time: 9000 ms\n"},
-		{"its duplicate", "a", 2, 9000, false, "calls: 1, talk time: 9000 ms\n"},
-		{"its correction", "a", 3, 7000, false, "calls: 1, talk time: 7000 ms\n"},
-		{"the estimate again", "a", 2, 9000, false, "calls: 1, talk time: 7000 ms\n"},
-		{"a call that one side reports", "b", 1, 500, true, "calls: 1, talk time: 7000 ms\n"},
-		{"its confirmation", "b", 2, 500, false, "calls: 2, talk time: 7500 ms\n"},
+		{"an estimate", billsOf("a", 2, 9000), "calls: 1, talk time: 9000 ms\n"},
+		{"its duplicate", billsOf("a", 2, 9000), "calls: 1, talk time: 9000 ms\n"},
+		{"its correction", billsOf("a", 3, 7000), "calls: 1, talk time: 7000 ms\n"},
+		{"the estimate again", billsOf("a", 2, 9000), "calls: 1, talk time: 7000 ms\n"},
+		{"an event without bills", nil, "calls: 1, talk time: 7000 ms\n"},
+		{"a second call", billsOf("b", 2, 500), "calls: 2, talk time: 7500 ms\n"},
 	} {
-		call := events.Data{Rank: step.rank, Caller: "alice", TalkMs: &step.talkMs, OneSided: step.oneSided}
-		body, err := json.Marshal(events.Message{ID: step.id, Data: call})
+		body, err := json.Marshal(events.Message{Data: events.Data{Bills: step.bills}})
 		check(t, err)
 		check(t, bills{db}.Deliver(t.Context(), []events.Encoded{{Body: body}}))
 		request, response := httptest.NewRequest(http.MethodGet, "/bill", nil), httptest.NewRecorder()
