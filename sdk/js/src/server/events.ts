@@ -75,6 +75,10 @@ export interface EventData {
   ring_ms?: number;
   /** The time from the send to the end of the invitation. */
   duration_ms?: number;
+  /** The id that the nodes have given to the answered call. It is new even if the caller has used a key again. */
+  record_id?: string;
+  /** How long each user has talked. Store each entry by its id, and keep the entry with the higher rank. */
+  bills?: Bill[];
   /** The time from the accept to the end of the call. */
   talk_ms?: number;
   /** "caller", "callee" or "backend". In a group call, "member" or "backend". */
@@ -131,6 +135,19 @@ export interface EventData {
   member_quality?: QualityData;
   /** The outcome for each callee of a call to several users. */
   callees?: CalleeData[];
+}
+
+/** The talk time of one user in one call (docs/backends/events.md#billing). */
+export interface Bill {
+  /** A repeated or corrected bill has the same id, even if another kind of event has it. */
+  id: string;
+  /** Of two bills with one id, keep the bill with the higher rank. */
+  rank: number;
+  user: string;
+  /** The time in which this user and at least one other were in the call. */
+  talk_ms: number;
+  /** `talk_ms` is an estimate. */
+  estimated?: boolean;
 }
 
 /** The outcome of a call to several users for one callee. */
