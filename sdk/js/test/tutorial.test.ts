@@ -12,7 +12,7 @@ import { join } from "node:path";
 import { after, test } from "node:test";
 import type { Browser, Page } from "playwright-core";
 import { Webhook } from "standardwebhooks";
-import type { EventData, WebhookEvent } from "../src/server.js";
+import type { Bill } from "../src/server.js";
 import { launchChromium } from "./browsers.js";
 import { part, reaches } from "./element-page.js";
 import { blocksOf, replaced } from "./manual.js";
@@ -110,8 +110,9 @@ async function videoCall(alice: Page, bob: Page) {
   await click(alice, "Hang up");
 }
 
-/** Posts an event with a valid signature, and returns the status of the response. */
-async function post(event: WebhookEvent): Promise<number> {
+/** Posts an event with these bills and a valid signature, and returns the status of the response. */
+async function post(bills?: Bill[], kind = "call_ended"): Promise<number> {
+  const event = { id: "event", type: `com.ringfleet.invitation.${kind}`, data: { bills } };
   const [body, now] = [JSON.stringify([event]), new Date()];
   const headers = {
     "webhook-id": event.id,
@@ -122,10 +123,8 @@ async function post(event: WebhookEvent): Promise<number> {
   return (await fetch(`${site}/events`, { method: "POST", headers, body })).status;
 }
 
-/** Delivers a changed copy of an event. Like a node, it derives the event's id from the invitation. */
-async function deliver(event: WebhookEvent, changes: Partial<EventData> = {}) {
-  const data = { ...event.data, ...changes };
-  assert.equal(await post({ ...event, id: replaced(event.id, event.data.invitation, data.invitation), data }), 204);
+async function deliver(bills?: Bill[], kind?: string) {
+  assert.equal(await post(bills, kind), 204);
 }
 
 test("the tutorial leads from the clone to a billed video call", { timeout: 900_000 }, async (t) => {
@@ -177,16 +176,15 @@ test("the tutorial leads from the clone to a billed video call", { timeout: 900_
   await start(startBackend).prints(listening);
 
   // 8. Read the bill
-  const stored = Object.values(JSON.parse(read("events.json")) as Record<string, WebhookEvent>);
-  const ended = stored.find(({ type }) => type.endsWith(".ended"))!;
-  const call = stored.find(({ type }) => type.endsWith(".call_ended"))!;
-  const seconds = Math.ceil(call.data.talk_ms! / 1000);
+  const stored = Object.values(JSON.parse(read("bills.json")) as Record<string, Bill>);
+  const call = stored.find(({ user }) => user === "alice")!;
+  const seconds = Math.ceil(call.talk_ms / 1000);
   const cents = Math.ceil(seconds / 60) * 10;
-  assert.ok(seconds > 0 || call.data.estimated, "a confirmed call has a talk time");
+  assert.ok(seconds > 0 || call.estimated, "a confirmed call has a talk time");
   const getBill = next("sh");
   const bill = next("json").replace(/\b(12|10)\b/g, (number) => String(number === "12" ? seconds : cents));
   assert.equal(await run(getBill), bill);
-  assert.deepEqual(JSON.parse(await run(replaced(getBill, "alice", "bob"))), { user: "bob", calls: [], totalCents: 0 });
+  assert.equal(await run(replaced(getBill, "alice", "bob")), replaced(bill, "alice", "bob"));
   const total = async () => (JSON.parse(await run(getBill)) as { totalCents: number }).totalCents;
 
   await t.test("a forged webhook is refused", async () => {
@@ -205,34 +203,28 @@ test("the tutorial leads from the clone to a billed video call", { timeout: 900_
   });
 
   await t.test("a repeated webhook bills once, also after a restart of the back end", async () => {
-    await Promise.all([deliver(call), deliver(call), deliver(ended)]);
+    await Promise.all([deliver(stored), deliver(stored)]);
     assert.equal(await run(getBill), bill);
   });
 
   await t.test("the higher rank wins", async () => {
-    await deliver(call, { rank: call.data.rank! + 1, talk_ms: 600_001 });
-    await deliver(call);
+    await deliver([{ ...call, rank: call.rank + 1, talk_ms: 600_001 }]);
+    await deliver([call]);
     assert.equal(await total(), 110);
   });
 
-  await t.test("a call without media is free, and a one-sided call needs an accept by the same users", async () => {
+  await t.test("an event without bills is free, and a member of a group pays", async () => {
     const before = await total();
-    await deliver(call, { invitation: "silent", media: "never", one_sided: false, talk_ms: 1000 });
-    await deliver(call, { invitation: "claimed", one_sided: true, talk_ms: 1000 });
+    await deliver();
     assert.equal(await total(), before);
-    let rank = 1;
-    for (const mismatch of [{ outcome: "refused" }, { caller: "carol" }, { callee: "carol" }]) {
-      await deliver(ended, { invitation: "claimed", rank: rank++, ...mismatch });
-      assert.equal(await total(), before);
-    }
-    await deliver(ended, { invitation: "claimed", rank });
+    await deliver([{ ...call, id: "group", talk_ms: 1000 }], "member_left");
     assert.equal(await total(), before + 10);
   });
 
   await t.test("an event that cannot be stored is not acknowledged", async () => {
-    mkdirSync(join(folder, "events.tmp"));
-    assert.equal(await post(call), 500);
-    rmdirSync(join(folder, "events.tmp"));
-    assert.equal(await post(call), 204);
+    mkdirSync(join(folder, "bills.tmp"));
+    assert.equal(await post(stored), 500);
+    rmdirSync(join(folder, "bills.tmp"));
+    assert.equal(await post(stored), 204);
   });
 });
