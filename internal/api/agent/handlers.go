@@ -41,6 +41,8 @@ type Config struct {
 // Users looks up the users in this node's part of the directory, and their invitations. Its errors come from package
 // apierror.
 type Users interface {
+	// OutcomesAreMoving reports whether the outcomes of a lost node may not have reached this node yet.
+	OutcomesAreMoving() bool
 	// User returns a user's devices and their invitations.
 	User(ctx context.Context, user invitation.User) (*peerwire.Known, error)
 	// Agent returns the device with which the API calls on behalf of a user, and its invitations.

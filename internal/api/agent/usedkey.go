@@ -18,6 +18,9 @@ const historyWait = 500 * time.Millisecond
 //
 // If the history fails or is slow, the key counts as unused, because calls must ring during an outage of the store.
 func (h *Handlers) checkUnused(ctx context.Context, key callKey, callees ...invitation.User) error {
+	if h.awaitsOutcome(key) {
+		return apierror.Moved()
+	}
 	if h.agents.knows(key) {
 		return nil
 	}
@@ -34,6 +37,14 @@ func (h *Handlers) checkUnused(ctx context.Context, key callKey, callees ...invi
 		return nil
 	}
 	return apierror.Call(invitation.AlreadyEnd, "the history has a call with this key: use another key for a new call")
+}
+
+// awaitsOutcome reports whether a call has ended on a node that was just lost. A repeated request must wait for its
+// outcome, and must not be told that the outcome has expired.
+func (h *Handlers) awaitsOutcome(key callKey) bool {
+	record := h.agents.records.get(key)
+	hasEnded := record != nil && record.state == ended && record.admitted
+	return hasEnded && h.config.Users.OutcomesAreMoving()
 }
 
 // knows reports whether begin can answer for a key from memory, because its call goes on or has recently ended.

@@ -22,11 +22,12 @@ func newSerial(s *Step) uint64 {
 	return s.WallClock
 }
 
-// beginIdentity gives a serial to the call of a callee's leg whose invitation the home has.
+// beginIdentity applies the invitation of a new leg. A callee's leg gives the call its serial.
 func (l *leg) beginIdentity(s *Step, r *protocol.Leg) {
+	l.identity.ChannelID = s.Home.ChannelOf(l.id)
 	hasOneElsewhere := r.Answered && r.PeerSeen
 	if l.side == invitation.Callee && !hasOneElsewhere && r.Ticket == "" {
-		l.identity = ticket.Identity{Serial: newSerial(s), ChannelID: s.Home.ChannelOf(l.id)}
+		l.identity.Serial = newSerial(s)
 	}
 }
 
@@ -78,12 +79,12 @@ func (l *leg) serial() uint64 {
 	return l.identity.Serial
 }
 
-// channelID returns the channel id of the call. It is the device's word only if the call has no serial.
+// channelID returns the channel id of the call. It is the device's word only if the home has not learned it otherwise.
 func (l *leg) channelID() string {
 	switch {
 	case l.group != nil:
 		return l.group.ChannelID
-	case l.identity.Serial != 0:
+	case l.identity != ticket.Identity{}:
 		return l.identity.ChannelID
 	}
 	return cmp.Or(l.own.Details, new(Details)).ChannelID

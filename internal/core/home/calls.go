@@ -57,8 +57,11 @@ func (h *Home) MaxTalk(id invitation.ID) time.Duration {
 	return 0
 }
 
-// ChannelOf returns the channel id of an invitation to the device, or "" if this home does not have the invitation.
+// ChannelOf returns the channel id of an invitation, or "" if this home does not have the invitation.
 func (h *Home) ChannelOf(id invitation.ID) string {
+	if i, known := h.findOutgoing(id); known {
+		return h.outgoing[i].channelID
+	}
 	if c := h.find(id); c != nil && c.facts.Invite != nil {
 		return c.facts.Invite.ChannelID
 	}

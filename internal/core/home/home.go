@@ -64,6 +64,7 @@ type Home struct {
 type outgoing struct {
 	id        invitation.ID
 	callee    invitation.User // set if this home has counted the send, until [Home.OpenCall]
+	channelID string          // set together with callee
 	live      bool            // see [ToHome.Live]
 	awaitsEnd bool            // see [ToHome.AwaitsEnd]
 	// reportedOnly is set if the record was made for a report of an outcome. No send was needed to create such a record,

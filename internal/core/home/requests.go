@@ -176,6 +176,7 @@ func (h *Home) forward(s *Step, id invitation.ID, up *protocol.Up, counted bool)
 	}
 	if counted {
 		h.outgoing[i].callee, h.outgoing[i].maxTalkSeconds = up.Call.Callee, up.Call.MaxTalkSeconds
+		h.outgoing[i].channelID = up.Call.ChannelID
 	}
 	m := &ToInvitation{ID: id, Create: !known, FromDevice: up, profile: h.profile}
 	if !counted && !h.agent() { // a node itself resumes the calls of the API, so they were counted before

@@ -27,6 +27,9 @@ func (u *Users) Unanswered(
 	return u.missed(ctx, user, device, true)
 }
 
+// OutcomesAreMoving reports whether the outcomes of a lost node may not have reached their new owners yet.
+func (u *Users) OutcomesAreMoving() bool { return u.Peers.LostWithin(outcomesMove) }
+
 func (u *Users) missed(
 	ctx context.Context, user invitation.User, device invitation.Device, unanswered bool,
 ) ([]invitation.MissedCall, error) {
@@ -37,7 +40,7 @@ func (u *Users) missed(
 	if err != nil {
 		return nil, err
 	}
-	if u.Peers.LostWithin(outcomesMove) { // checked after the request, which may have waited until the loss was noticed
+	if u.OutcomesAreMoving() { // checked after the request, which may have waited until the loss was noticed
 		return nil, errRegistering
 	}
 	list, _ := response.(*apipb.ListUserOutcomesResponse)

@@ -58,7 +58,8 @@ func (n *sender) blamesEvents(ctx context.Context, d *delivery, refusal *events.
 // isSearch reports whether a delivery is a step in the search for bad events. There are too many such steps to check
 // each of them.
 func (d *delivery) isSearch() bool {
-	return !d.isNew && (len(d.batch) == 1 || d.batch[0].isSuspect())
+	isPart := len(d.batch) == 1 || d.batch[0].isSuspect()
+	return isPart && !d.isNew
 }
 
 // takeCheck starts the check of a delivery. It returns nil if there is no second event. The caller holds mu.

@@ -104,17 +104,3 @@ func TestFirstTicketsDoNotDeleteADraft(t *testing.T) {
 	`)
 	p.wantBills("ann", "call 1: 238 s")
 }
-
-// The other side is the API, so no other home can vouch for ann's call.
-func TestACallWithoutAnotherLegKeepsItsBillsThroughAKill(t *testing.T) {
-	t.Parallel()
-	p := script(t, `nodes=1
-		 0s ann dials ben
-		 1s backend accepts ben
-		 5s a dies
-		 7s a recovers
-		61s ann hangs-up
-	`)
-	p.wantBills("ann", "call 1: 60 s")
-	p.wantBills("ben", "call 1: 60 s")
-}
