@@ -203,8 +203,8 @@ type Data struct {
 	RecordID string `json:"record_id,omitempty"`
 
 	// Bills says how long each user has talked. See docs/backends/events.md#billing.
-	// In call_ended: It has both users of a call of two. It is absent for a group call, and if a device may have made
-	// the call up.
+	// In call_ended: It has both users of a call of two, or only the caller if the callee is the API or uses invitations
+	// alone. It is absent for a group call, and if a device may have made the call up.
 	// In member_left: It has the member.
 	Bills *[]Bill `json:"bills,omitempty"` // a pointer, so that Data stays comparable
 

@@ -3877,7 +3877,6 @@ type Event struct {
 	// The Go type protocol.Event describes these fields.
 	Serial        uint64 `protobuf:"varint,53,opt,name=serial,proto3" json:"serial,omitempty"`
 	Backing       uint32 `protobuf:"varint,54,opt,name=backing,proto3" json:"backing,omitempty"`
-	DoubtUs       int64  `protobuf:"varint,55,opt,name=doubt_us,json=doubtUs,proto3" json:"doubt_us,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4286,13 +4285,6 @@ func (x *Event) GetSerial() uint64 {
 func (x *Event) GetBacking() uint32 {
 	if x != nil {
 		return x.Backing
-	}
-	return 0
-}
-
-func (x *Event) GetDoubtUs() int64 {
-	if x != nil {
-		return x.DoubtUs
 	}
 	return 0
 }
@@ -9674,7 +9666,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x17\n" +
 	"\acall_id\x18\x02 \x01(\fR\x06callId\x12\x12\n" +
 	"\x04stay\x18\x03 \x01(\x04R\x04stay\"\x10\n" +
-	"\x0eCallEntryHeard\"\xe5\x0e\n" +
+	"\x0eCallEntryHeard\"\xca\x0e\n" +
 	"\x05Event\x120\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1c.ringfleet.peer.v1.EventKindR\x04kind\x12#\n" +
 	"\rinvitation_id\x18\x02 \x01(\fR\finvitationId\x12\x13\n" +
@@ -9741,8 +9733,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x0fcallee_media_us\x183 \x01(\x03H\x01R\rcalleeMediaUs\x88\x01\x01\x12#\n" +
 	"\rreturn_reason\x184 \x01(\tR\freturnReason\x12\x16\n" +
 	"\x06serial\x185 \x01(\x04R\x06serial\x12\x18\n" +
-	"\abacking\x186 \x01(\rR\abacking\x12\x19\n" +
-	"\bdoubt_us\x187 \x01(\x03R\adoubtUsB\x12\n" +
+	"\abacking\x186 \x01(\rR\abackingB\x12\n" +
 	"\x10_caller_media_usB\x12\n" +
 	"\x10_callee_media_us\"\x9e\x02\n" +
 	"\vEventCallee\x12#\n" +

@@ -174,12 +174,16 @@ func (h *Home) receiveClaim(s *Step, c *Claim) {
 	if l.stage == joining || l.stage == moved { // such a leg gets a seat only from another home
 		return
 	}
-	l.noteNews(c)
 	user, own := l.user(), &l.own.Occupant
+	excludes := c.Rejects || l.excludedAsPair(c)
+	if l.isOtherThan(c) && !excludes {
+		return
+	}
+	l.noteNews(c)
 	switch {
 	case l.group == nil && c.isClosed():
 		l.learnOfClosedGroup(s, c)
-	case l.group == nil && c.excludesPair(user, own):
+	case l.excludedAsPair(c):
 		l.disown(s, c)
 	case l.group == nil:
 		l.followClaim(s, c)
@@ -203,6 +207,16 @@ func (h *Home) receiveClaim(s *Step, c *Claim) {
 		l.contest(s, c)
 	}
 	h.update(s, l)
+}
+
+// isOtherThan reports whether a claim is from another call with this leg's charter, according to their serials.
+func (l *leg) isOtherThan(c *Claim) bool {
+	return l.differsFrom(c.Group.Serial) && !l.rebuilt() && !c.Group.Rebuilt
+}
+
+// excludedAsPair reports whether this is the leg of a call of two, and a group in progress has its charter.
+func (l *leg) excludedAsPair(c *Claim) bool {
+	return l.group == nil && !c.isClosed() && c.excludesPair(l.user(), &l.own.Occupant)
 }
 
 // continues reports whether the leg of an open call's host is in the claimed call, although it knows a later start.
@@ -248,8 +262,8 @@ func (l *leg) contest(s *Step, rival *Claim) {
 	}
 }
 
-// disown drops a leg that is not part of the claimed call. It emits no event, because the back end would take that for
-// an event of the claimed call.
+// disown drops a leg that is not part of the claimed call. Without a serial of its own it emits no event, because the
+// back end would take that for an event of the claimed call.
 func (l *leg) disown(s *Step, c *Claim) {
 	end := l.finale.end
 	if end == nil {
@@ -257,6 +271,10 @@ func (l *leg) disown(s *Step, c *Claim) {
 		if m := c.Group.Find(l.user()); m != nil && m.Status == ticket.Seated {
 			end.By, end.Moved = l.side, true
 		}
+	}
+	if l.differsFrom(c.Group.Serial) && !l.rebuilt() {
+		l.endCall(s, protocol.CallEnd{Reason: invitation.CallHungUp}, endedHere)
+		l.emit(s)
 	}
 	if l.link.awayAt == 0 {
 		s.show(l.home.session.Conn, &protocol.LegView{ID: l.id, LegID: l.own.LegID, End: end, Settled: true})

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/call/record"
-	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/home"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
@@ -37,7 +36,7 @@ type link struct {
 	openName   string            // the name that the device has given to its open call, until the answer; see starting.go
 	orderedEnd *protocol.CallEnd // the back end has ended the leg of a group before its answer; see starting.go
 
-	recalled *ticket.Identity // see recallIdentity
+	recalledSerial uint64 // see recallSerial
 
 	predatesNode bool // the device has brought a ticket that was issued before this node started
 
@@ -104,7 +103,9 @@ func (l *leg) takeInvitation(s *Step, r *protocol.Leg) {
 	l.setLimit(firstLimit(s.Home.MaxTalk(r.ID)))
 	if r.Talk <= settleTime && s.Home.OpenCall(r.ID, r.Side, r.Peer) {
 		l.trust.proof, l.trust.paid = invited, true
-		l.beginIdentity(s, r)
+	}
+	if r.Talk <= settleTime {
+		l.noteInvitation(s, r.Answered && r.PeerSeen)
 	}
 }
 
@@ -177,6 +178,7 @@ func (l *leg) reportAnswer(s *Step, r *protocol.Leg) {
 	}
 	o := &l.own
 	if !o.answered() {
+		l.noteRing(s)
 		o.Source, o.answeredAt = Measured, s.Now
 		if l.link.doubtedSince != 0 { // the report may have waited during the pause
 			o.Source = Guessed

@@ -35,7 +35,7 @@ func (h *Home) Drafts(s *Step) (drafts []Draft, open bool) {
 		}
 		l.noteSignOfLife(s, h.session.Conn)
 		if l.draftsCall(s.Now) {
-			drafts = append(drafts, l.draftCall(s))
+			drafts = append(drafts, l.draftCall(s.Now))
 		}
 		if l.group != nil && l.group.event.Grade == NotEmitted {
 			drafts = append(drafts, l.draftStay(s.Now))
@@ -65,9 +65,9 @@ func (l *leg) draftsCall(now Time) bool {
 	return !l.anyPeer(func(p *peer) bool { return p.heard() && p.answered() && p.connected(now) && !l.before(p) })
 }
 
-func (l *leg) draftCall(s *Step) Draft {
-	d, talk, q := l.draft(s.Now, record.Call)
-	d.Ended = l.aboutEnd(s, l.draftEnd(), talk, q)
+func (l *leg) draftCall(now Time) Draft {
+	d, talk, q := l.draft(now, record.Call)
+	d.Ended = l.aboutEnd(l.draftEnd(), talk, q)
 	d.CallerHears, d.CalleeHears = l.addMediaTimes(d.Ended)
 	return d
 }
@@ -90,7 +90,7 @@ func (l *leg) draftStay(now Time) Draft {
 func (l *leg) draft(now Time, subject record.Key) (d Draft, talk time.Duration, q Quality) {
 	r := l.measure(now, subject)
 	q = qualityOfTalk(&r, r.Talk)
-	q.Estimated, q.Doubt = true, r.Doubt
+	q.Estimated = true
 	if q.Media != protocol.MediaResultConnected && r.Talk < mediaTime {
 		q.Media = protocol.MediaResultUnknown
 	}

@@ -80,7 +80,8 @@ func (l *leg) correction(now Time, e estimate) *MemberEvent {
 		return nil
 	}
 	corrected := *e.event
-	corrected.Together, corrected.Quality = talk, qualityOfTalk(&r, talk).asCorrection()
+	corrected.Together, corrected.Quality = talk, qualityOfTalk(&r, talk)
+	corrected.Quality.Correction = true
 	corrected.MediaTime, _ = l.mediaTime(e.stayKey(), talk)
 	corrected.Met = &company.Met
 	return &corrected

@@ -228,9 +228,7 @@ func (l *leg) nextEvent(now Time, subject record.Key, emitted *Event) (time.Dura
 	}
 	q := qualityOfTalk(&r, talk)
 	q.Unconfirmed = max(q.Unconfirmed, l.unansweredTalk(now, talk))
-	if emitted.Grade != NotEmitted {
-		q = q.asCorrection()
-	}
+	q.Correction = emitted.Grade != NotEmitted
 	*emitted = Event{Final, talk}
 	firstEstimate := q.Estimated && !q.Correction
 	if firstEstimate || subject != record.Call && q.awaitsAnother() {
@@ -250,7 +248,7 @@ func (l *leg) emitEnd(s *Step) {
 		end = l.endOfTalk(s.Now, end)
 	}
 	talk, q := l.nextEvent(s.Now, record.Call, &f.event)
-	e := l.aboutEnd(s, end, talk, q)
+	e := l.aboutEnd(end, talk, q)
 	l.addMediaTimes(e)
 	if e.OneSided && !e.Correction {
 		f.event.Grade = OneSided
@@ -319,25 +317,18 @@ func (l *leg) loggedHangUp(p *peer) *protocol.CallEnd {
 	return &protocol.CallEnd{Reason: invitation.CallHungUp, By: opposite(l.side)}
 }
 
-func (l *leg) aboutEnd(s *Step, end protocol.CallEnd, talk time.Duration, q Quality) *Ended {
+func (l *leg) aboutEnd(end protocol.CallEnd, talk time.Duration, q Quality) *Ended {
 	twoSided := l.anyPeer(func(p *peer) bool { return p.heard() && p.answered() })
 	twoSided = twoSided || l.may(standing.Bill)
-	oneSided := !twoSided || l.lacksFirstUser()
-	if oneSided {
-		q = q.fromTicket()
-	}
 	end.Talk = talk
 	e := &Ended{
 		End: end, Recovered: l.trust.proof != invited, Measured: l.own.Source == Measured,
-		OneSided:  oneSided,
-		Estimated: q.Estimated, Doubt: q.Doubt, Correction: q.Correction, Unconfirmed: q.Unconfirmed, Media: q.Media,
-		Serial: l.serial(), ChannelID: l.channelID(),
+		OneSided:  !twoSided || l.lacksFirstUser(),
+		Estimated: q.Estimated, Correction: q.Correction, Unconfirmed: q.Unconfirmed, Media: q.Media,
+		Serial: cmp.Or(l.serial(), l.link.recalledSerial), ChannelID: l.channelID(),
 	}
-	if oneSided {
-		e.Backing = l.backing(s)
-	}
-	if known := l.link.recalled; known != nil && e.Serial == 0 {
-		e.Serial = known.Serial
+	if e.OneSided {
+		e.Estimated, e.Backing = true, l.trust.backing
 	}
 	l.nameCall(e)
 	e.CallerQuality, e.CalleeQuality = l.qualityOf(e.Caller.User), l.qualityOf(e.Callee.User)

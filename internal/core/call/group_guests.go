@@ -1,6 +1,7 @@
 package call
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -86,7 +87,7 @@ func (h *Home) unansweredCall(c ticket.Charter) *ticket.Group {
 	out.Detailed = true
 	for _, g := range h.guests() {
 		if g.charter.ID == c.ID {
-			out.Serial = max(out.Serial, g.charter.Serial)
+			out.Serial = cmp.Or(out.Serial, g.charter.Serial)
 			markRinging(out, g.user, g.rings || g.confirmed)
 			g.describe(out, d.User)
 		}
@@ -164,10 +165,8 @@ func (h *Home) groupOf(s *Step, send *protocol.Call) (*ticket.Group, invitation.
 	if send.Adds.Open {
 		known := h.openCall(send.Group, send.Video, send.ChannelID)
 		l = h.inCall(known.ID)
-		if l == nil && known.Serial == 0 && send.Resumed == nil {
-			known.Serial = newSerial(s)
-		}
 		if l == nil {
+			known.Serial = cmp.Or(known.Serial, newSerial(s))
 			return known, ""
 		}
 	}

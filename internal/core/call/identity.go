@@ -2,9 +2,10 @@ package call
 
 import (
 	"cmp"
+	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
-	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/core/home"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -12,7 +13,11 @@ import (
 // tell them apart in events and records. A serial is the wall clock of a node. The callee's home gives it when its
 // device rings, and the host's home when an open call begins. Syncs and tickets pass it on.
 //
-// If two legs meet with different serials, the later one wins. So an old ticket cannot turn a new call into an old one.
+// A call can get two serials while it begins, because its callee or its host has changed nodes. Its legs then agree on
+// one of them. Any other legs with different serials ignore each other, so that an old ticket cannot disturb a new call.
+
+// openingTime is how far apart the first invitations of one open call can be sent, or be sent again at a new home.
+const openingTime = 3 * time.Minute
 
 // newSerial returns the serial for a call that begins now. It is 0 while a member would report the call without it.
 func newSerial(s *Step) uint64 {
@@ -22,53 +27,96 @@ func newSerial(s *Step) uint64 {
 	return s.WallClock
 }
 
-// beginIdentity applies the invitation of a new leg. A callee's leg gives the call its serial.
-func (l *leg) beginIdentity(s *Step, r *protocol.Leg) {
-	l.identity.ChannelID = s.Home.ChannelOf(l.id)
-	hasOneElsewhere := r.Answered && r.PeerSeen
-	if l.side == invitation.Callee && !hasOneElsewhere && r.Ticket == "" {
-		l.identity.Serial = newSerial(s)
+// noteInvitation applies the invitation to a leg of a call of two, as soon as the home has it. After a change of nodes
+// that can be later than the leg. A callee's leg then gives the call its serial, unless it has paired elsewhere.
+func (l *leg) noteInvitation(s *Step, pairedElsewhere bool) {
+	if l.trust.hasInvitation {
+		return
 	}
+	channelID, ok := s.Home.ChannelOf(l.id, l.side, l.link.peer)
+	if !ok {
+		return
+	}
+	l.trust.hasInvitation, l.identity.ChannelID = true, channelID
+	l.trust.cameLate = s.Home.Acceptance(l.id) != home.NotAccepted
+	if l.side == invitation.Callee && !pairedElsewhere {
+		l.adoptSerial(newSerial(s))
+	}
+}
+
+// hasOtherSerial reports whether a Sync is from another call with this leg's id. A rebuilt call has its serial only from
+// a device, so it is still compared with the proven call.
+func (l *leg) hasOtherSerial(in *Sync) bool {
+	other := in.Identity.Serial
+	if in.Group != nil {
+		other = in.Group.Serial
+	}
+	switch {
+	case !l.differsFrom(other), l.meetsOtherVersion(in):
+		return false
+	case in.Group != nil, l.group != nil:
+		return true
+	case in.Yours.LegID == 0: // the sender has not heard this leg yet
+		return other < l.serial()
+	}
+	return in.Yours.LegID != l.own.LegID
+}
+
+// differsFrom reports whether this leg's call and another one with its id both have serials, and not the same ones.
+func (l *leg) differsFrom(other uint64) bool {
+	own := l.serial()
+	switch {
+	case own == 0, other == 0:
+		return false
+	case l.charter().Open():
+		return max(own, other)-min(own, other) > uint64(openingTime.Milliseconds())
+	}
+	return own != other
 }
 
 // learnIdentity applies what a Sync from the other side of a call of two says. Each device of the callee rings with a
 // serial of its own, so the caller's leg takes a serial only when it has chosen the device.
 func (l *leg) learnIdentity(p *peer, in *Sync) {
-	if in.Identity.Serial > max(l.identity.Serial, p.serial) {
-		p.serial, l.identity.ChannelID = in.Identity.Serial, in.Identity.ChannelID
-	}
+	p.serial = max(p.serial, in.Identity.Serial)
 	if p.certainty != candidate {
-		l.raiseSerial(p.serial)
+		l.adoptSerial(p.serial)
 	}
-	if l.serial() == 0 && in.Own.answered() && l.link.recalled != nil {
-		l.identity = *l.link.recalled
+	if l.serial() == 0 && in.Own.answered() {
+		l.adoptSerial(l.link.recalledSerial)
+	}
+	if !l.trust.hasInvitation {
+		l.identity.ChannelID = cmp.Or(l.identity.ChannelID, in.Identity.ChannelID)
 	}
 }
 
-// recallIdentity notes what a ticket says that has expired, or whose key is gone. The leg uses it only if the other
+// recallSerial notes the serial in a ticket that has expired, or whose key is gone. The leg uses it only if the other
 // side's home knows no serial either. The call then keeps the id under which an earlier home may have reported it.
-func (l *leg) recallIdentity(s *Step, t *ticket.Ticket) {
-	if t == nil {
+func (l *leg) recallSerial(s *Step, t *ticket.Ticket) {
+	if t == nil || l.trust.hasInvitation {
 		return
 	}
-	named := t.Identity
+	named := t.Identity.Serial
 	if t.Group != nil {
-		named.Serial = t.Group.Serial
+		named = t.Group.Serial
 	}
-	if isPast(s, named.Serial) && invitation.ValidText(named.ChannelID, invitation.MaxChannel) {
-		l.link.recalled = &named
+	if isPast(s, named) {
+		l.link.recalledSerial = named
 	}
 }
 
 // isPast reports whether a serial that a device has named cannot win against the serial of a later call.
 func isPast(s *Step, serial uint64) bool { return serial < s.WallClock }
 
-// raiseSerial applies the serial that another home has for the call.
-func (l *leg) raiseSerial(serial uint64) {
-	if l.group != nil {
-		l.group.Serial = max(l.group.Serial, serial)
-	} else {
+// adoptSerial applies another serial of the call. In a call of two the later one wins, because the callee's latest home
+// has given it. In an open call the earlier one wins, because a host repeats its invitations during the call.
+func (l *leg) adoptSerial(serial uint64) {
+	switch g := l.group; {
+	case l.group == nil:
 		l.identity.Serial = max(l.identity.Serial, serial)
+	case g.Serial == 0:
+		g.Serial = serial
+	case serial != 0:
+		g.Serial = min(g.Serial, serial)
 	}
 }
 
@@ -79,12 +127,13 @@ func (l *leg) serial() uint64 {
 	return l.identity.Serial
 }
 
-// channelID returns the channel id of the call. It is the device's word only if the home has not learned it otherwise.
+// channelID returns the channel id of the call. It is the device's word only if no home has passed the invitation on.
 func (l *leg) channelID() string {
+	hasIdentity := l.identity.Serial != 0 && l.link.recalledSerial == 0
 	switch {
 	case l.group != nil:
 		return l.group.ChannelID
-	case l.identity != ticket.Identity{}:
+	case hasIdentity, l.trust.hasInvitation, l.identity.ChannelID != "":
 		return l.identity.ChannelID
 	}
 	return cmp.Or(l.own.Details, new(Details)).ChannelID

@@ -211,7 +211,7 @@ func (l *leg) sync(now Time, p *peer) *Sync {
 	case l.own.answered():
 		m.Observations = l.shareLog(now)
 	}
-	if l.group == nil && l.identity.Serial != 0 {
+	if l.group == nil {
 		m.Identity = l.identity
 	}
 	if l.link.awayAt != 0 {

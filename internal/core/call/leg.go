@@ -192,6 +192,7 @@ func (l *leg) advance(s *Step) {
 func (l *leg) knownToOthers() bool { return l.group == nil || l.own.answered() }
 
 func (l *leg) advanceCall(s *Step) {
+	l.noteRing(s)
 	l.noteRenewal(s)
 	l.checkOrders(s)
 	for i := range l.peers {

@@ -198,7 +198,7 @@ func (l *leg) emitOwnLeft(s *Step) {
 	e.Estimated = !sawAnswer || !sawEnd || e.End.Reason == invitation.CallLost
 	e.Together, e.Quality = l.nextEvent(s.Now, l.stayKey(), &g.event)
 	if !l.may(standing.Bill) {
-		e.Quality = e.Quality.fromTicket()
+		e.Quality.Estimated = true
 	}
 	e.MediaTime, _ = l.mediaTime(l.stayKey(), e.Together)
 	e.Met = &company.Met

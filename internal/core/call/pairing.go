@@ -132,7 +132,7 @@ func (l *leg) choose(now Time, device invitation.Device) {
 		l.peers = append(l.peers, newPeer(now, facts.Device{User: user, Name: device}))
 	}
 	p := l.partner()
-	l.raiseSerial(p.serial)
+	l.adoptSerial(p.serial)
 	p.certainty = chosen
 	if p.heard() {
 		p.certainty = seen

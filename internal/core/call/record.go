@@ -75,27 +75,8 @@ func provenTalk(r *record.Record, emitted Event) time.Duration {
 // qualityOfTalk returns how far a talk time can be trusted that is reported for a record.
 func qualityOfTalk(r *record.Record, talk time.Duration) Quality {
 	q := Quality{Estimated: !r.Exact || talk < r.Talk-tolerance, Media: r.Media}
-	if q.Estimated {
-		q.Doubt = r.Doubt
-	}
 	if rest := r.Reported - talk; rest > 2*tolerance {
 		q.Unconfirmed = rest
-	}
-	return q
-}
-
-// asCorrection returns the quality for an event that replaces an estimate. The devices have proven its time.
-func (q Quality) asCorrection() Quality {
-	q.Correction, q.Doubt = true, 0
-	return q
-}
-
-// fromTicket returns the quality for a home that knows the other seats at best from a ticket. The home that has signed
-// it may not have noticed yet that one of them was gone.
-func (q Quality) fromTicket() Quality {
-	q.Estimated = true
-	if !q.Correction {
-		q.Doubt = record.LostNodeDoubt
 	}
 	return q
 }

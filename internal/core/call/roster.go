@@ -136,7 +136,7 @@ func withDetails(in *ticket.Group, clock time.Duration) *ticket.Group {
 // learn merges a roster that was written a moment ago, or that has this leg's own stay.
 func (l *leg) learn(s *Step, in *ticket.Group) {
 	g := l.group
-	l.raiseSerial(in.Serial)
+	l.adoptSerial(in.Serial)
 	startsEarlier := g.Started == 0 || in.Started < g.Started
 	if startsEarlier && in.Started != 0 {
 		g.Started = in.Started

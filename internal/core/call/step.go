@@ -104,9 +104,8 @@ type Ended struct {
 	Recovered bool
 	// Measured is set if a home has measured End.Talk. Otherwise devices have reported it.
 	Measured bool
-	// These five describe End.Talk; see [Quality].
+	// These four describe End.Talk; see [Quality].
 	Estimated   bool
-	Doubt       time.Duration
 	Correction  bool
 	Unconfirmed time.Duration
 	Media       protocol.MediaResult
@@ -124,8 +123,6 @@ type Ended struct {
 type Quality struct {
 	// Estimated is set unless somebody has ended the talk on purpose, and two devices were there until then.
 	Estimated bool
-	// Doubt is by how much an estimate may be too long.
-	Doubt time.Duration
 	// Correction is set if the event replaces an estimate with the same subject.
 	Correction bool
 	// Unconfirmed is the time beyond the talk time that only one device has reported.

@@ -46,6 +46,8 @@ func (l *leg) sameCall(e *Envelope) bool {
 	switch {
 	case !l.may(standing.Describe): // the leg does not know its call yet
 		return true
+	case l.hasOtherSerial(in):
+		return false
 	case in.Group != nil:
 		return l.charter().Same(&in.Group.Charter)
 	case l.group != nil: // the sender has no seat, or does not know yet that the call is a group

@@ -143,7 +143,7 @@ func (l *leg) redeem(s *Step, text string) {
 		l.redeemUnpaired(s, t, age)
 		return
 	case l.group == nil:
-		l.recallIdentity(s, ticket.Unverified(text))
+		l.recallSerial(s, ticket.Unverified(text))
 		return
 	case t != nil:
 		l.keepUnproven(t, true)

@@ -42,6 +42,10 @@ type trust struct {
 	proof      proof
 	backing    protocol.Backing // see unpaired.go
 	paid       bool
+
+	hasInvitation bool // see noteInvitation
+	withAPI       bool // the other side of the accept is the API
+	cameLate      bool // the invitation was accepted before the home had it together with this leg
 }
 
 // permission says whether the caller may invite the callee. A higher value replaces a lower one.

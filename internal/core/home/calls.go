@@ -57,24 +57,52 @@ func (h *Home) MaxTalk(id invitation.ID) time.Duration {
 	return 0
 }
 
-// ChannelOf returns the channel id of an invitation, or "" if this home does not have the invitation.
-func (h *Home) ChannelOf(id invitation.ID) string {
-	if i, known := h.findOutgoing(id); known {
-		return h.outgoing[i].channelID
+// ChannelOf returns the channel id of an invitation, if the home has that invitation between its device and peer.
+func (h *Home) ChannelOf(id invitation.ID, side invitation.Side, peer invitation.User) (channelID string, ok bool) {
+	if i, known := h.findOutgoing(id); known && side == invitation.Caller {
+		o := &h.outgoing[i]
+		return o.channelID, o.sent && o.sentTo == peer
 	}
-	if c := h.find(id); c != nil && c.facts.Invite != nil {
-		return c.facts.Invite.ChannelID
+	if c := h.find(id); c != nil && c.facts.Invite != nil && side == invitation.Callee {
+		return c.facts.Invite.ChannelID, c.facts.Invite.Caller == peer
 	}
-	return ""
+	return "", false
 }
 
-// WasAccepted reports whether the home knows from the other side that an invitation from or to the device was accepted.
-func (h *Home) WasAccepted(id invitation.ID) bool {
+// Acceptance says whether both sides have agreed on the accept of an invitation, and who the other side is.
+type Acceptance uint8
+
+// The acceptances.
+const (
+	NotAccepted Acceptance = iota
+	AcceptedWithDevice
+	AcceptedWithAPI
+)
+
+func acceptanceWith(other invitation.Device) Acceptance {
+	if other == invitation.Agent {
+		return AcceptedWithAPI
+	}
+	return AcceptedWithDevice
+}
+
+func (c *incoming) acceptance() Acceptance {
+	if !c.confirmed() || c.facts.Invite == nil {
+		return NotAccepted
+	}
+	return acceptanceWith(c.facts.Invite.Device)
+}
+
+// Acceptance returns what the home knows about the accept of an invitation from or to the device.
+func (h *Home) Acceptance(id invitation.ID) Acceptance {
 	if i, known := h.findOutgoing(id); known {
 		return h.outgoing[i].accepted
 	}
+	if c := h.find(id); c != nil {
+		return c.acceptance()
+	}
 	e, _ := h.tombstones.find(id)
-	return e.accepted || h.Accepted(id)
+	return e.accepted
 }
 
 // ExpectsCall reports whether the device has sent this invitation to callee, and [Home.OpenCall] has not used it yet.

@@ -64,14 +64,15 @@ type Home struct {
 type outgoing struct {
 	id        invitation.ID
 	callee    invitation.User // set if this home has counted the send, until [Home.OpenCall]
-	channelID string          // set together with callee
+	sentTo    invitation.User // set together with sent
+	channelID string          // the same
 	live      bool            // see [ToHome.Live]
 	awaitsEnd bool            // see [ToHome.AwaitsEnd]
 	// reportedOnly is set if the record was made for a report of an outcome. No send was needed to create such a record,
 	// so it counts toward the home's limit of records until the invitation is removed.
 	reportedOnly   bool
-	sent           bool   // the device has sent or resumed the invitation, and has not only named it in a report
-	accepted       bool   // see [ToHome.Accepted]
+	sent           bool // the device has sent or resumed the invitation, and has not only named it in a report
+	accepted       Acceptance
 	byAPI          bool   // it counts toward the limits of the API
 	maxTalkSeconds uint32 // see [Home.MaxTalk]
 }
@@ -352,7 +353,7 @@ func (h *Home) dropClosed() {
 		}
 		c.clearUnanswered()
 		r := c.recipient()
-		h.remember(tombstone{id: c.id, end: r.End, reason: r.HomeReason, skipped: r.Skipped, accepted: c.confirmed()})
+		h.remember(tombstone{id: c.id, end: r.End, reason: r.HomeReason, skipped: r.Skipped, accepted: c.acceptance()})
 		return true
 	})
 }

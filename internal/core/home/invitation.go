@@ -321,7 +321,9 @@ func (v *Invitation) updateHome(s *Step) {
 	m := &ToHome{
 		ID: v.id, Device: v.caller.Device,
 		Live: n.live, AwaitsEnd: n.awaitsEnd, Done: n.done, Rejected: n.rejected,
-		Accepted: v.state.Outcome == invitation.Accepted,
+	}
+	if v.state.Outcome == invitation.Accepted {
+		m.Accepted = acceptanceWith(v.state.Answerer)
 	}
 	switch {
 	case v.settled:

@@ -171,12 +171,12 @@ func (h *Home) forward(s *Step, id invitation.ID, up *protocol.Up, counted bool)
 		})
 		h.setLive(i, !ended)
 	}
-	if up.Call != nil && up.Call.Request == protocol.Send {
+	if up.Call != nil && up.Call.Request == protocol.Send && !h.outgoing[i].sent {
 		h.outgoing[i].sent = true
+		h.outgoing[i].sentTo, h.outgoing[i].channelID = up.Call.Callee, up.Call.ChannelID
 	}
 	if counted {
 		h.outgoing[i].callee, h.outgoing[i].maxTalkSeconds = up.Call.Callee, up.Call.MaxTalkSeconds
-		h.outgoing[i].channelID = up.Call.ChannelID
 	}
 	m := &ToInvitation{ID: id, Create: !known, FromDevice: up, profile: h.profile}
 	if !counted && !h.agent() { // a node itself resumes the calls of the API, so they were counted before

@@ -157,7 +157,7 @@ type ToHome struct {
 	AwaitsEnd bool
 	Done      bool // the invitation was removed
 	Rejected  bool // with Done: the send was rejected
-	Accepted  bool // a device of the callee has accepted, and the caller has confirmed that
+	Accepted  Acceptance
 	// Reason is set with Done. If a device of the callee reports the invitation later, that device gets this reason.
 	// NoReason stands for OUTCOME_FORGOTTEN.
 	Reason invitation.Reason

@@ -20,7 +20,7 @@ type tombstone struct {
 	reason invitation.Reason
 
 	skipped  bool // the home has not shown it; the device may have seen it at another home
-	accepted bool // see [Home.WasAccepted]
+	accepted Acceptance
 }
 
 // notice returns the outcome for a device that may have missed it. That is the outcome with which the home ended the

@@ -72,8 +72,6 @@ type Event struct {
 	OneSided bool
 	// Backing says what supports the word of that one device.
 	Backing Backing
-	// Doubt is by how much an estimate may be too long, because a device may have died unnoticed before its end.
-	Doubt time.Duration
 	// Estimated is set for a call_ended unless the call was ended on purpose, and both devices have confirmed its time.
 	Estimated bool
 	// Correction is set for a call_ended that replaces an estimate.
@@ -92,7 +90,7 @@ type Event struct {
 	GroupCall *GroupCall
 	// Member is set for member_joined and member_left, whose ID, Caller and Callee are the same as in GroupCall. A
 	// member_left also has a CallEnd whose Talk is the length of the stay, and Estimated if that length is not exact. Its
-	// Doubt, Correction, Media and Unconfirmed belong to [MemberChange.Together].
+	// Correction, Media and Unconfirmed belong to [MemberChange.Together].
 	Member *MemberChange
 
 	// Team is set if the invitation belongs to a call to several users that only one of them can take.
@@ -128,9 +126,10 @@ type Backing uint8
 
 // The backings. Their numbers are part of the peer protocol and of the store's format.
 const (
-	Unbacked Backing = iota
-	ByAccept         // a node has seen both sides agree on the accept
-	ByTicket         // a ticket shows until when the other side was in the call
+	Unbacked        Backing = iota
+	CallerSawAccept         // a node has seen the accept. That proves no time of the callee
+	CalleeSawAccept         // the same, and the device is the callee's
+	ByTicket                // a ticket shows until when the other side was in the call
 )
 
 // RecordID returns the id of a call's record. A call without a serial keeps the id of its first invitation.

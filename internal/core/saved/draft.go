@@ -42,9 +42,6 @@ type Draft struct {
 	Hearing uint8
 }
 
-// DraftError is by how much a growing draft can be too long, because a dead phone's connection looks open for a while.
-const DraftError = 30 * time.Second
-
 // The bits of [Draft.Hearing]. Their numbers are part of the store's format.
 const (
 	CallerHears = 1 << iota
@@ -75,7 +72,6 @@ func (d *Draft) After(elapsed time.Duration) *protocol.Event {
 	e.CalleeMediaTime = d.mediaAfter(CalleeHears, e.CalleeMediaTime, elapsed)
 	if d.Talking {
 		*talk += elapsed
-		e.Doubt = max(e.Doubt, DraftError)
 		e.Decided += elapsed.Microseconds()
 	}
 	if d.Staying {

@@ -178,7 +178,7 @@ func (s *Source) callEvent(c *call.Ended) *protocol.Event {
 		Kind: invitation.EventCallEnded, ID: c.ID, At: s.config.WallClock().UnixMicro(),
 		Caller: c.Caller.User, CallerDevice: c.Caller.Name, Callee: c.Callee.User, CalleeDevice: c.Callee.Name,
 		CallEnd: s.shownEnd(c.End), OneSided: c.OneSided, Backing: c.Backing, Recovered: c.Recovered,
-		Serial: c.Serial, ChannelID: c.ChannelID, Doubt: c.Doubt,
+		Serial: c.Serial, ChannelID: c.ChannelID,
 		Estimated: c.Estimated, Correction: c.Correction, Unconfirmed: c.Unconfirmed, Media: c.Media,
 		CallerQuality: c.CallerQuality, CalleeQuality: c.CalleeQuality,
 		CallerMediaTime: c.CallerMediaTime, CalleeMediaTime: c.CalleeMediaTime,
@@ -210,7 +210,7 @@ func (s *Source) memberEvent(m *call.MemberEvent) *protocol.Event {
 	if m.End != nil {
 		e.Kind, e.Media = invitation.EventMemberLeft, m.Quality.Media
 		e.CallEnd, e.Estimated = s.shownEnd(*m.End), m.Estimated
-		e.Doubt, e.Recovered = m.Quality.Doubt, m.Recovered
+		e.Recovered = m.Recovered
 		e.Correction, e.Unconfirmed = m.Quality.Correction, m.Quality.Unconfirmed
 		e.Member.Together = &protocol.Together{Talk: m.Together, Estimated: m.Quality.Estimated}
 		e.Member.Quality, e.Member.MediaTime = m.MediaQuality, m.MediaTime

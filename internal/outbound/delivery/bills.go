@@ -40,6 +40,8 @@ func billsOf(e *protocol.Event) *[]events.Bill {
 		return &[]events.Bill{bill(e.Member.User, e.Member.Stay)}
 	case e.GroupCall != nil, e.MayBeMadeUp():
 		return nil
+	case e.OneSided && e.Backing == protocol.CallerSawAccept:
+		return &[]events.Bill{bill(e.Caller, 0)}
 	}
 	return &[]events.Bill{bill(e.Caller, 0), bill(e.Callee, 0)}
 }

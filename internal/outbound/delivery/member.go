@@ -38,5 +38,5 @@ func memberRevision(e *protocol.Event) string {
 	if t := e.Member.Together; t != nil {
 		b = fmt.Appendf(b, " %d %t %t", t.Talk.Milliseconds(), t.Estimated, e.Correction)
 	}
-	return hash(fmt.Append(b, e.Doubt))
+	return hash(fmt.Append(b, e.Recovered))
 }

@@ -16,16 +16,19 @@ const (
 	// Earlier releases have used the lower halves of these classes for estimates, and higher classes for exact times. So
 	// an event with a score never outranks an exact time of such a release.
 	callClass, stayClass = 21, 1
-	scoreBase            = 1<<(detailBits-1) + 1<<20
+	scoreBase            = 1 << (detailBits - 1)
 )
 
-// The score of a record is the talk time in milliseconds that is certain, with these additions. An exact time can be off
-// by 2 s, so they add up to no more than that. A device that reports its call again can take back no more.
+// The score of a record is its talk time in milliseconds, with these additions. So the longer time wins, and a later
+// report from old tickets can lower a time only by 2 s, which is also the error of an exact time.
 const (
 	ExactScore      = 1_000
 	HungUpScore     = 900
 	LoggedOutScore  = 450
 	CorrectionScore = 100
+	// WitnessScore is for an exact time from a node that has seen the call begin, which no old ticket can bring about.
+	// Such a time wins against an estimate that is too long, because a dead device has seemed connected.
+	WitnessScore = 30_000
 )
 
 // Rank returns the [events.Data.Rank] of an event, or 0 if the event is not final.
@@ -65,7 +68,8 @@ func callRank(e *protocol.Event) int64 {
 
 func score(e *protocol.Event) int64 {
 	t := talkOf(e)
-	return (t.Talk - e.Doubt).Milliseconds() +
+	return t.Talk.Milliseconds() +
+		weight(!t.Estimated && !e.Recovered, WitnessScore) +
 		weight(!t.Estimated, ExactScore) +
 		weight(e.CallEnd.Reason == invitation.CallHungUp, HungUpScore) +
 		weight(e.CallEnd.Reason == invitation.CallLoggedOut, LoggedOutScore) +

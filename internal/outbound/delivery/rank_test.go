@@ -49,12 +49,14 @@ func TestRanksOfOtherEvents(t *testing.T) {
 	)
 }
 
-// report returns a call_ended. An estimate has a doubt, which may be 0.
-func report(why invitation.CallEndReason, talk time.Duration, doubt ...time.Duration) *protocol.Event {
-	e := &protocol.Event{Kind: invitation.EventCallEnded, CallEnd: &protocol.CallEnd{Reason: why, Talk: talk}}
-	for _, e.Doubt = range doubt {
-		e.Estimated = true
-	}
+// report returns an exact call_ended from a node that has not seen the call begin.
+func report(why invitation.CallEndReason, talk time.Duration) *protocol.Event {
+	return &protocol.Event{Kind: invitation.EventCallEnded, CallEnd: &protocol.CallEnd{Reason: why, Talk: talk}, Recovered: true}
+}
+
+func estimate(why invitation.CallEndReason, talk time.Duration) *protocol.Event {
+	e := report(why, talk)
+	e.Estimated = true
 	return e
 }
 
@@ -71,26 +73,30 @@ func asStay(e protocol.Event) *protocol.Event {
 
 func TestRanksFollowTheConfirmedTime(t *testing.T) {
 	const s, hungUp, loggedOut, lost = time.Second, invitation.CallHungUp, invitation.CallLoggedOut, invitation.CallLost
-	corrected := report(lost, 20*s, 0)
+	corrected := estimate(lost, 20*s)
 	corrected.Correction = true
+	witnessed := report(hungUp, 20*s)
+	witnessed.Recovered = false
 	confirmed := []*protocol.Event{
 		report(hungUp, math.MaxInt64),
-		oneSided(protocol.ByTicket, 0, report(lost, 100*s, 70*s)),
-		report(lost, 23*s, 0),
+		oneSided(protocol.ByTicket, 0, estimate(lost, 100*s)),
+		witnessed,
+		estimate(lost, 50*s),
+		estimate(lost, 23*s),
 		report(hungUp, 20*s),
 		report(loggedOut, 20*s),
-		report(hungUp, 50*s, 30*s),
-		report(loggedOut, 20*s, 0),
+		estimate(hungUp, 20*s),
+		estimate(loggedOut, 20*s),
 		corrected,
-		report(lost, 20*s, 0),
+		estimate(lost, 20*s),
 		report(hungUp, s),
-		report(lost, 0, 70*s),
+		estimate(lost, 0),
 	}
 	descend(t, append(confirmed,
-		oneSided(protocol.ByAccept, 1_000, report(hungUp, s, 0)),
-		oneSided(protocol.ByAccept, 2_000, report(hungUp, time.Hour, 0)),
-		oneSided(protocol.ByAccept, 0, report(lost, s, 0)),
-		oneSided(protocol.Unbacked, 0, report(hungUp, time.Hour, 0)),
+		oneSided(protocol.CalleeSawAccept, 1_000, estimate(hungUp, s)),
+		oneSided(protocol.CalleeSawAccept, 2_000, estimate(hungUp, time.Hour)),
+		oneSided(protocol.CalleeSawAccept, 0, estimate(lost, s)),
+		oneSided(protocol.Unbacked, 0, estimate(hungUp, time.Hour)),
 	)...)
 	var stays []*protocol.Event
 	for _, e := range confirmed {
@@ -107,7 +113,7 @@ func TestRanksFollowTheConfirmedTime(t *testing.T) {
 	if last := len(stays) - 1; Rank(confirmed[last]) <= longestOneSidedCall || Rank(stays[last]) <= longestLostStay {
 		t.Error("a guess of the previous release outranks a new event")
 	}
-	if got := Rank(report(hungUp, 20*s)); got != 22<<46+1<<45+1<<20+21_900 {
+	if got := Rank(report(hungUp, 20*s)); got != 22<<46+1<<45+21_900 {
 		t.Errorf("a rank that back ends have stored has changed to %d", got)
 	}
 }
@@ -139,8 +145,10 @@ func TestBills(t *testing.T) {
 	if later, second := billsOf(&again); later[0].ID == ofPair[0].ID || second.RecordID == first.RecordID {
 		t.Errorf("two calls with one key have the bill %s and the record %s", later[0].ID, second.RecordID)
 	}
-	madeUp := oneSided(protocol.Unbacked, 0, report(invitation.CallHungUp, time.Hour, 0))
-	madeUp.Recovered = true
+	if bills, _ := billsOf(oneSided(protocol.CallerSawAccept, 0, estimate(invitation.CallLost, 0))); len(bills) != 1 {
+		t.Errorf("the word of the caller alone has the bills %+v", bills)
+	}
+	madeUp := oneSided(protocol.Unbacked, 0, estimate(invitation.CallHungUp, time.Hour))
 	if bills, d := billsOf(madeUp); bills != nil || *d.TalkMs != 0 || d.UnconfirmedMs != time.Hour.Milliseconds() {
 		t.Errorf("a made-up call has the bills %+v, %d ms of talk, and %d ms unconfirmed", bills, *d.TalkMs, d.UnconfirmedMs)
 	}

@@ -166,7 +166,7 @@ func TestBodiesAreComplete(t *testing.T) {
 	fill(reflect.ValueOf(&event).Elem())
 	event.Remaining, event.SetUp, event.Ring, event.Total, event.Age =
 		time.Second, time.Minute, time.Hour, 2*time.Hour, 3*time.Hour
-	event.Unconfirmed, event.Doubt = 4*time.Hour, 5*time.Hour
+	event.Unconfirmed = 4 * time.Hour
 	if got, err := decodeOutcomeList(outcomeList([]outcomes.Outcome{outcome})); err != nil ||
 		!reflect.DeepEqual(got, []outcomes.Outcome{outcome}) {
 		t.Errorf("%+v arrives as %+v, %v", outcome, got, err)

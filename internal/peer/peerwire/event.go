@@ -79,7 +79,7 @@ func eventMessage(e *protocol.Undelivered) *peerpb.Event {
 		CallerQuality: wire.EncodeQuality(e.CallerQuality), CalleeQuality: wire.EncodeQuality(e.CalleeQuality),
 		Team: e.Team, Others: uint32(e.Others), MemberHashes: e.MemberHashes, ReturnReason: string(e.ReturnReason),
 		CallerMediaUs: optionalMicroseconds(e.CallerMediaTime), CalleeMediaUs: optionalMicroseconds(e.CalleeMediaTime),
-		Serial: e.Serial, Backing: uint32(e.Backing), DoubtUs: microseconds(e.Doubt),
+		Serial: e.Serial, Backing: uint32(e.Backing),
 	}
 	if c := e.GroupCall; c != nil {
 		p.GroupCall = &peerpb.EventCall{Id: c.ID[:], Caller: string(c.Caller), Callee: string(c.Callee)}
@@ -158,7 +158,7 @@ func event(p *peerpb.Event) (*protocol.Undelivered, error) {
 	e.Team, e.MemberHashes = p.GetTeam(), p.GetMemberHashes()
 	e.Others = int(min(p.GetOthers(), invitation.MaxRoster))
 	e.ReturnReason = invitation.ReturnReason(p.GetReturnReason())
-	e.Serial, e.Doubt = p.GetSerial(), duration(p.GetDoubtUs())
+	e.Serial = p.GetSerial()
 	var errs [12]error
 	e.Kind, errs[0] = enum[invitation.EventKind](p.GetKind(), invitation.EventKinds, "event")
 	e.ID, errs[1] = parseID(p.GetInvitationId())

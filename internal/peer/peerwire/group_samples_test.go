@@ -168,7 +168,7 @@ func addQualitySamples() {
 	}}}
 	eventSamples["serial"] = &protocol.Undelivered{Event: protocol.Event{
 		Kind: invitation.EventCallEnded, ID: sampleID, Caller: "alice",
-		Serial: 1_800_000_000_000, Backing: protocol.ByTicket, Doubt: 30 * time.Second,
+		Serial: 1_800_000_000_000, Backing: protocol.ByTicket,
 	}}
 	silent := call.Occupant{
 		LegID: 7, Inputs: invitation.Inputs{MicrophoneSilence: invitation.SilenceNoSignal},

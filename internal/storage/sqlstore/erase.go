@@ -300,6 +300,14 @@ func (e erasures) apply(event *protocol.Event) *protocol.Event {
 	return &rest
 }
 
+// coversCall reports whether an event is the end of a call of two, and one of its users was erased after the call had
+// begun. A device can report such a call at any later time.
+func (e erasures) coversCall(event *protocol.Event) bool {
+	began := int64(event.Serial)
+	hasErasedUser := e.covers(event.Caller, began) || e.covers(event.Callee, began)
+	return event.GroupCall == nil && began != 0 && hasErasedUser
+}
+
 // memberHashes returns the members of a group call's event, without the erased users whom the event names. The other
 // erased users stay, because the store cannot compute their hashes.
 func (e erasures) memberHashes(event *protocol.Event) string {

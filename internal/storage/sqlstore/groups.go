@@ -20,7 +20,7 @@ import (
 const (
 	stayKey     = "call_id, call_hash, user_hash, stay"
 	stayColumns = stayKey + `, ended_at, talk_ms, reason, by_backend, was_last, time_limit, estimated, corrected,
-		unconfirmed_ms, media, quality, met, no_media, media_ms, call_serial, doubt_ms`
+		unconfirmed_ms, media, quality, met, no_media, media_ms, call_serial, witnessed`
 )
 
 // callHash identifies a group call, which its id alone does not.
@@ -72,7 +72,7 @@ type historyRow struct {
 }
 
 func stayScore(row string) string {
-	return scoreOf(row, row+".reason", "NOT "+row+".estimated", row+".corrected")
+	return scoreOf(row, row+".reason", "NOT "+row+".estimated", row+".witnessed", row+".corrected")
 }
 
 var upsertStay = `INSERT INTO ringfleet_stays AS s (` + stayColumns + `) VALUES {rows}
@@ -80,7 +80,7 @@ var upsertStay = `INSERT INTO ringfleet_stays AS s (` + stayColumns + `) VALUES 
 		reason = excluded.reason, by_backend = excluded.by_backend, was_last = excluded.was_last,
 		time_limit = excluded.time_limit, estimated = excluded.estimated, corrected = excluded.corrected,
 		unconfirmed_ms = excluded.unconfirmed_ms, media = excluded.media,
-		no_media = excluded.no_media, media_ms = excluded.media_ms, doubt_ms = excluded.doubt_ms,
+		no_media = excluded.no_media, media_ms = excluded.media_ms, witnessed = excluded.witnessed,
 		call_serial = coalesce(nullif(excluded.call_serial, 0), s.call_serial),
 		quality = coalesce(nullif(excluded.quality, ''), s.quality), met = coalesce(nullif(excluded.met, ''), s.met)
 	WHERE ` + stayScore("excluded") + ` > ` + stayScore("s")
@@ -102,7 +102,7 @@ func stayRows(events []*protocol.Event, erased erasures) *batch[callUser] {
 		rows.add(key, e.GroupCall.ID.String(), key.call, key.user, storedStay(e), millisOf(e), t.Talk.Milliseconds(),
 			int(end.Reason), end.By == 0, m.Last, end.TimeLimit, t.Estimated, e.Correction, e.Unconfirmed.Milliseconds(),
 			int(e.Media), qualityText(m.Quality), storable(erased.memberHashes(e)), end.NoMedia, mediaColumn(m.MediaTime),
-			int64(e.Serial), e.Doubt.Milliseconds())
+			int64(e.Serial), !e.Recovered)
 	}
 	return rows
 }

@@ -57,7 +57,7 @@ func testGroupCall(t *testing.T, d database) {
 		into(c, ended("added", "alice", "carol", invitation.Accepted, 10)),
 		into(c, ended("refused", "carol", "dave", invitation.Refused, 15)),
 		into(c, ended("back", "carol", "alice", invitation.Accepted, 50)),
-		memberLeft(c, "alice", 0, 20, true), memberLeft(c, "alice", 0, 20, false), memberLeft(c, "alice", 50, 7, false),
+		memberLeft(c, "alice", 0, 25, true), memberLeft(c, "alice", 0, 20, false), memberLeft(c, "alice", 50, 7, false),
 		memberLeft(c, "bob", 0, 90, false),
 		entering(memberLeft(c, "carol", 10, 30, true), 10), entering(memberLeft(c, "carol", 10, 80, true), 10),
 		into(madeUp, ended("other", "mallory", "carol", invitation.Accepted, 1)),

@@ -46,9 +46,9 @@ func testGuessedCallEnds(t *testing.T, d database) {
 	s := d.open(t)
 	for _, why := range []invitation.CallEndReason{invitation.CallLost, invitation.CallLoggedOut, invitation.CallHungUp} {
 		accepted := ended("x", invitation.User(why.String()), "bob", invitation.Accepted, 0)
-		hungUp, late := callEnded(accepted, 26, false), callEnded(accepted, 71, false)
+		hungUp, late := callEnded(accepted, 26, false), callEnded(accepted, 51, false)
 		hungUp.CallEnd.Reason, late.CallEnd.Reason = invitation.CallHungUp, why
-		late.Estimated, late.Doubt = true, 70*time.Second
+		late.Estimated = true
 		early := callEnded(accepted, 5, false)
 		early.CallEnd.Reason = invitation.CallLost
 		add(t, s, accepted, early, late, hungUp, late, early)
@@ -61,12 +61,12 @@ func testEstimatedCallEnds(t *testing.T, d database) {
 	type end struct {
 		talk                            int
 		estimated, correction, oneSided bool
-		doubt                           time.Duration
+		recovered                       bool
 	}
 	for name, pair := range map[invitation.User][2]end{ // the first end wins
 		"exact":      {{talk: 30}, {talk: 20, estimated: true, correction: true}},
-		"correction": {{talk: 20, estimated: true, correction: true}, {talk: 30, estimated: true, doubt: 30 * time.Second}},
-		"confirmed":  {{talk: 20, estimated: true}, {talk: 1}},
+		"correction": {{talk: 20, estimated: true, correction: true}, {talk: 20, estimated: true}},
+		"confirmed":  {{talk: 20, estimated: true}, {talk: 1, recovered: true}},
 		"longer":     {{talk: 30, estimated: true}, {talk: 20, estimated: true}},
 		"alone":      {{talk: 20, estimated: true, oneSided: true}, {talk: 30, estimated: true, oneSided: true}},
 	} {
@@ -74,7 +74,7 @@ func testEstimatedCallEnds(t *testing.T, d database) {
 		for _, c := range []end{pair[1], pair[0], pair[1]} {
 			e := callEnded(accepted, c.talk, c.oneSided)
 			e.CallEnd.Reason, e.Estimated, e.Correction = invitation.CallHungUp, c.estimated, c.correction
-			e.Doubt = c.doubt
+			e.Recovered = c.recovered
 			add(t, s, accepted, e)
 		}
 		r := onlyRecord(t, s, name)
@@ -127,8 +127,8 @@ func testHigherRankWins(t *testing.T, d database) {
 				e.CallEnd.Reason = invitation.CallEndReason(1 + random.IntN(3))
 				e.Estimated = e.CallEnd.Reason == invitation.CallLost || coin()
 			}
-			e.Correction, e.Backing = coin(), protocol.Backing(random.IntN(3))
-			e.Doubt = time.Duration(random.IntN(3)) * time.Second
+			e.Correction, e.Backing = coin(), protocol.Backing(random.IntN(4))
+			e.Recovered = !e.MayBeMadeUp() && coin()
 			if add(t, s, e); best == nil || delivery.Rank(e) > delivery.Rank(best) {
 				best = e
 			}

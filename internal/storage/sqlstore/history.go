@@ -255,7 +255,7 @@ func (s *Store) AddEvents(ctx context.Context, events []*protocol.Event) error {
 	events = slices.SortedStableFunc(slices.Values(events), func(a, b *protocol.Event) int { return a.ID.Compare(b.ID) })
 	oldest := millisOf(events[0])
 	for _, e := range events {
-		oldest = min(oldest, millisOf(e))
+		oldest = min(oldest, millisOf(e), cmp.Or(int64(e.Serial), oldest))
 	}
 	return s.write(ctx, opWriteHistory, "", func(tx *sql.Tx) error {
 		erased, err := s.erasedSince(ctx, tx, oldest)
@@ -272,7 +272,7 @@ func (s *Store) AddEvents(ctx context.Context, events []*protocol.Event) error {
 		if err != nil {
 			return err
 		}
-		events, taken := owners.separateCalls(events)
+		events, taken := owners.separateCalls(slices.DeleteFunc(slices.Clone(events), erased.coversCall))
 		var ended, calls, claims batch[invitation.ID]
 		for _, e := range events {
 			switch e = erased.apply(e); {
@@ -375,11 +375,11 @@ func reasonScore(column string) string {
 }
 
 // scoreOf is an expression for the score of a row. The other arguments are the conditions of the additions.
-func scoreOf(row, reason, exact, corrected string) string {
+func scoreOf(row, reason, exact, witnessed, corrected string) string {
 	add := func(condition string, score int) string {
 		return fmt.Sprintf(" + CASE WHEN %s THEN %d ELSE 0 END", condition, score)
 	}
-	return row + ".talk_ms - " + row + ".doubt_ms + " + reasonScore(reason) +
+	return row + ".talk_ms + " + reasonScore(reason) + add(exact+" AND "+witnessed, delivery.WitnessScore) +
 		add(exact, delivery.ExactScore) + add(corrected, delivery.CorrectionScore)
 }
 
@@ -393,15 +393,16 @@ func hasScore(row string) string {
 func callOrder(row string) string {
 	reason := row + ".call_reason"
 	exact := fmt.Sprintf("NOT %s.call_estimated AND %s <> %d", row, reason, invitation.CallLost)
-	score := scoreOf(row, reason, exact, row+".call_corrected")
-	return fmt.Sprintf(`(%[2]s, CASE WHEN %[2]s THEN %[3]s ELSE %[1]s.call_backing END, %[4]s,
-		%[1]s.call_corrected, -%[1]s.call_ended_at)`, row, hasScore(row), score, reasonScore(reason))
+	score := scoreOf(row, reason, exact, row+".call_witnessed", row+".call_corrected")
+	return fmt.Sprintf(`(CASE WHEN %[2]s THEN %[3]s ELSE -1 END, %[2]s OR %[1]s.call_backing <> %[5]d,
+		CASE WHEN %[2]s THEN 0 ELSE %[4]s END, NOT %[2]s AND %[1]s.call_corrected,
+		CASE WHEN %[2]s THEN 0 ELSE -%[1]s.call_ended_at END)`, row, hasScore(row), score, reasonScore(reason), protocol.Unbacked)
 }
 
 var upsertCall = `INSERT INTO ringfleet_history AS h (invitation, caller, callee, ended_at,
 		call_ended_at, call_reason, call_ended_by, call_one_sided, talk_ms,
 		call_estimated, call_corrected, call_time_limit, unconfirmed_ms, call_media, caller_quality, callee_quality,
-		call_no_media, caller_media_ms, callee_media_ms, call_serial, call_backing, doubt_ms)
+		call_no_media, caller_media_ms, callee_media_ms, call_serial, call_backing, call_witnessed)
 	VALUES {rows}
 	ON CONFLICT (invitation, caller, callee) DO UPDATE SET call_ended_at = excluded.call_ended_at,
 		call_reason = excluded.call_reason, call_ended_by = excluded.call_ended_by,
@@ -409,7 +410,7 @@ var upsertCall = `INSERT INTO ringfleet_history AS h (invitation, caller, callee
 		call_corrected = excluded.call_corrected, call_time_limit = excluded.call_time_limit,
 		unconfirmed_ms = excluded.unconfirmed_ms, call_media = excluded.call_media,
 		call_no_media = excluded.call_no_media, call_backing = excluded.call_backing,
-		doubt_ms = excluded.doubt_ms, call_serial = coalesce(nullif(h.call_serial, 0), excluded.call_serial),
+		call_witnessed = excluded.call_witnessed, call_serial = coalesce(nullif(h.call_serial, 0), excluded.call_serial),
 		caller_media_ms = excluded.caller_media_ms, callee_media_ms = excluded.callee_media_ms,
 		caller_quality = coalesce(nullif(excluded.caller_quality, ''), h.caller_quality),
 		callee_quality = coalesce(nullif(excluded.callee_quality, ''), h.callee_quality)
@@ -422,7 +423,7 @@ func callRow(e *protocol.Event) []any {
 		e.Estimated, e.Correction, e.CallEnd.TimeLimit, e.Unconfirmed.Milliseconds(), int(e.Media),
 		qualityText(e.CallerQuality), qualityText(e.CalleeQuality),
 		e.CallEnd.NoMedia, mediaColumn(e.CallerMediaTime), mediaColumn(e.CalleeMediaTime),
-		serialOf(e), int(e.Backing), e.Doubt.Milliseconds(),
+		serialOf(e), int(e.Backing), !e.Recovered,
 	}
 }
 

@@ -171,7 +171,7 @@ func sampleCallsWithOneID() []*protocol.Event {
 	accepted.At = sampleTime(353).UnixMicro()
 	first, second := callEnded(accepted, 40, true), callEnded(accepted, 9, false)
 	first.Serial, second.Serial = uint64(sampleTime(352).UnixMilli()), uint64(sampleTime(399).UnixMilli())
-	first.Estimated, first.Backing, first.Doubt = true, protocol.ByTicket, 30*time.Second
+	first.Estimated, first.Backing = true, protocol.ByTicket
 	return []*protocol.Event{accepted, first, second}
 }
 

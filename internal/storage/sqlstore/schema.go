@@ -353,12 +353,12 @@ var migrations = []migration{{
 }, {
 	minReader: 1,
 	statements: []string{
-		// These columns have the fields Serial, Backing and Doubt of protocol.Event; see serials.go.
+		// These columns have the fields Serial and Backing of protocol.Event, and the opposite of its Recovered.
 		`ALTER TABLE ringfleet_history ADD COLUMN call_serial BIGINT NOT NULL DEFAULT 0`,
 		`ALTER TABLE ringfleet_history ADD COLUMN call_backing INTEGER NOT NULL DEFAULT 0`,
-		`ALTER TABLE ringfleet_history ADD COLUMN doubt_ms BIGINT NOT NULL DEFAULT 0`,
+		`ALTER TABLE ringfleet_history ADD COLUMN call_witnessed BOOLEAN NOT NULL DEFAULT FALSE`,
 		`ALTER TABLE ringfleet_stays ADD COLUMN {unless present} call_serial BIGINT NOT NULL DEFAULT 0`,
-		`ALTER TABLE ringfleet_stays ADD COLUMN {unless present} doubt_ms BIGINT NOT NULL DEFAULT 0`,
+		`ALTER TABLE ringfleet_stays ADD COLUMN {unless present} witnessed BOOLEAN NOT NULL DEFAULT FALSE`,
 		`ALTER TABLE ringfleet_drafts ADD COLUMN {unless present} call_serial BIGINT NOT NULL DEFAULT 0`,
 	},
 }}
@@ -367,7 +367,7 @@ var migrations = []migration{{
 var probes = []string{
 	`SELECT id, ` + registrationColumns + `, session_hash, session_at FROM ringfleet_registrations LIMIT 0`,
 	`SELECT ` + doNotDisturbColumns + ` FROM ringfleet_do_not_disturb LIMIT 0`,
-	`SELECT ` + historyColumns + `, call_corrected, outcome_rank, call_backing, doubt_ms
+	`SELECT ` + historyColumns + `, call_corrected, outcome_rank, call_backing, call_witnessed
 		FROM ringfleet_history LIMIT 0`,
 	`SELECT ` + orderColumns + ` FROM ringfleet_orders LIMIT 0`,
 	`SELECT ` + callLimitColumns + `, user_hash FROM ringfleet_call_limits LIMIT 0`,

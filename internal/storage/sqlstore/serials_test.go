@@ -59,3 +59,14 @@ func testDraftsWithOneID(t *testing.T, d database) {
 	must(t, process(s, "a.1").Put(t.Context(), []saved.Draft{second, unaware})) // these writes come after the end
 	same(t, "events", settled(t, s, time.Hour), "ann=1")
 }
+
+func testLateEndOfAnErasedUser(t *testing.T, d database) {
+	s, first := d.open(t), ended("x", "alice", "bob", invitation.Accepted, 0)
+	add(t, s, first, rungAt(0, callEnded(first, 20, false)))
+	_, err := s.EraseUser(t.Context(), "bob", after(100))
+	must(t, err)
+	late := rungAt(0, callEnded(first, 20, true))
+	late.At, late.Recovered, late.Backing = after(200).UnixMicro(), true, protocol.ByTicket
+	add(t, s, late)
+	same(t, "rows that name bob", d.count(t, "ringfleet_history WHERE callee = 'bob'"), 0)
+}

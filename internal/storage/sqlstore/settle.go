@@ -18,6 +18,8 @@ import (
 const (
 	// settleBatch is the number of subjects that one transaction settles.
 	settleBatch = 500
+	// draftError is by how much a draft can be too long, because a dead phone's connection looks open for a while.
+	draftError = 30 * time.Second
 	// exactError is the error of an exact talk time.
 	exactError = 2 * time.Second
 
@@ -180,10 +182,10 @@ func endKeyOf(e *protocol.Event) (key endKey) {
 type ends map[*protocol.Event]recordedEnd
 
 type recordedEnd struct {
-	twoSided, backed bool
-	talk             time.Duration
-	reported         time.Duration    // the talk time and the unconfirmed time
-	end              protocol.CallEnd // without Talk
+	exact, backed bool
+	talk          time.Duration
+	reported      time.Duration    // the talk time and the unconfirmed time
+	end           protocol.CallEnd // without Talk
 }
 
 func (all ends) has(draft *protocol.Event) bool {
@@ -191,8 +193,8 @@ func (all ends) has(draft *protocol.Event) bool {
 	return ok
 }
 
-// suffices reports whether the history has an end that a draft cannot improve. Any end may rest on old tickets, so none
-// suffices that is shorter than the draft can be.
+// suffices reports whether the history has an end that a draft cannot improve. Any end may rest on old tickets, so an
+// exact end suffices only if the draft can be that much too long.
 func (all ends) suffices(draft *protocol.Event) bool {
 	end, ok := all[draft]
 	longer := saved.TalkOf(draft) - end.talk
@@ -201,8 +203,8 @@ func (all ends) suffices(draft *protocol.Event) bool {
 		return false
 	case draft.OneSided:
 		return end.backed || draft.MayBeMadeUp()
-	case end.twoSided:
-		return longer <= max(draft.Doubt, saved.DraftError)+exactError
+	case end.exact:
+		return longer <= draftError+exactError
 	}
 	return end.backed && longer <= exactError
 }
@@ -259,20 +261,21 @@ func readEnds(ctx context.Context, tx *sql.Tx, events []*protocol.Event) (map[en
 	query := fmt.Sprintf(`
 		SELECT invitation, caller, callee, '', '', 0,
 				call_reason, call_ended_by, call_time_limit, call_no_media, call_one_sided, call_backing,
-				talk_ms, unconfirmed_ms
+				call_estimated, talk_ms, unconfirmed_ms
 			FROM ringfleet_history WHERE invitation IN (%[1]s) AND call_ended_at <> 0
 		UNION ALL SELECT call_id, '', '', call_hash, user_hash, stay,
-				reason, 0, time_limit, no_media, FALSE, 0, talk_ms, unconfirmed_ms
+				reason, 0, time_limit, no_media, FALSE, 0, estimated, talk_ms, unconfirmed_ms
 			FROM ringfleet_stays WHERE call_id IN (%[1]s)`, args.addTexts(ids))
 	_, err := collect(ctx, tx, func(rows *sql.Rows) (key endKey, err error) {
 		var id string
 		var call protocol.GroupCall
 		var end protocol.CallEnd
-		var oneSided bool
+		var oneSided, estimated bool
 		var backing protocol.Backing
 		var talk, unconfirmed int64
 		err = rows.Scan(&id, &call.Caller, &call.Callee, &key.call, &key.user, &key.stay,
-			&end.Reason, &end.By, &end.TimeLimit, &end.NoMedia, &oneSided, &backing, &talk, &unconfirmed)
+			&end.Reason, &end.By, &end.TimeLimit, &end.NoMedia, &oneSided, &backing,
+			&estimated, &talk, &unconfirmed)
 		if err == nil && key.call == "" {
 			call.ID, err = invitation.ParseID(id)
 			key.call = callHash(&call)
@@ -282,7 +285,7 @@ func readEnds(ctx context.Context, tx *sql.Tx, events []*protocol.Event) (map[en
 			end = other.end
 		}
 		all[key] = recordedEnd{
-			twoSided: other.twoSided || !oneSided,
+			exact:    other.exact || !estimated,
 			backed:   other.backed || !oneSided || backing != protocol.Unbacked,
 			talk:     max(other.talk, time.Duration(talk)*time.Millisecond),
 			reported: max(other.reported, time.Duration(talk+unconfirmed)*time.Millisecond),

@@ -86,6 +86,7 @@ var tests = []struct {
 	{"HigherRankWins", testHigherRankWins},
 	{"CallsWithOneID", testCallsWithOneID},
 	{"CallThatLosesItsSerial", testCallThatLosesItsSerial},
+	{"LateEndOfAnErasedUser", testLateEndOfAnErasedUser},
 	{"DraftsWithOneID", testDraftsWithOneID},
 	{"Orders", testOrders},
 	{"LimitsAndLogouts", testLimitsAndLogouts},

@@ -86,6 +86,26 @@ func TestFirstTicketsDoNotShortenABill(t *testing.T) {
 	}
 }
 
+// A stopping node has given ben the last ticket, and the store has no draft.
+func TestFirstTicketsDoNotShortenTheTimeInALaterTicket(t *testing.T) {
+	t.Parallel()
+	p := script(t, `nodes=1 media=unreported lies=true
+		  0s ann dials ben
+		  1s ben answers ann
+		 20s store goes-down
+		 55s ann crashes
+		 56s a restarts
+		 70s ben hangs-up
+		100s store comes-up
+		200s ann starts
+		210s a restarts
+		230s ann repeats-end 0
+		230s ben repeats-end 0
+		250s ann holds
+	`)
+	p.wantBills("ann", "call 1: 54 s")
+}
+
 // Only the draft in the store knows the time up to the last heartbeat.
 func TestFirstTicketsDoNotDeleteADraft(t *testing.T) {
 	t.Parallel()

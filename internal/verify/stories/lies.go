@@ -1,14 +1,10 @@
 package stories
 
 import (
-	"bytes"
 	"fmt"
-	"net"
 	"slices"
 	"strconv"
 	"time"
-
-	"github.com/gobwas/ws"
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
@@ -31,54 +27,18 @@ func (a *app) dialOptions() client.CallOptions {
 	return client.CallOptions{ChannelID: w.channel}
 }
 
-// keyReuser is the connection of an app that has one key for each callee, and one name for all its open calls.
-type keyReuser struct {
-	net.Conn
-	upgraded bool
-	pending  []byte // the start of a frame
-}
-
-// Write implements net.Conn.
-func (k *keyReuser) Write(written []byte) (int, error) {
-	if !k.upgraded {
-		k.upgraded = bytes.HasSuffix(written, []byte("\r\n\r\n"))
-		return k.Conn.Write(written)
-	}
-	k.pending = append(k.pending, written...)
-	for {
-		rest := bytes.NewReader(k.pending)
-		frame, err := ws.ReadFrame(rest)
-		if err != nil {
-			return len(written), nil // the frame is not complete yet
-		}
-		k.pending = k.pending[len(k.pending)-rest.Len():]
-		if frame.Header.OpCode == ws.OpBinary {
-			frame = ws.MaskFrame(ws.NewBinaryFrame(withOldKey(ws.UnmaskFrame(frame).Payload)))
-		}
-		if _, err := k.Conn.Write(ws.MustCompileFrame(frame)); err != nil {
-			return 0, err
-		}
-	}
-}
-
-// withOldKey replaces the key and the name in a frame that begins a call.
-func withOldKey(message []byte) []byte {
+// reuseKeys gives an app one key for each callee, and one name for all its open calls.
+func reuseKeys(up *protocol.Up) {
 	const old = "again"
-	f, err := frames.DecodeUp(frames.Binary, message)
-	switch send, talk := f.Up.Call, f.Up.Talk; {
-	case err != nil:
-		return message
-	case send != nil && send.Request == protocol.Send && send.Adds == nil:
+	isSend := up.Call != nil && up.Call.Request == protocol.Send
+	switch send, talk := up.Call, up.Talk; {
+	case isSend && send.Adds == nil:
 		send.Key = old + string(send.Callee)
-	case send != nil && send.Request == protocol.Send && send.Adds.Open:
+	case isSend && send.Adds.Open:
 		send.Key, send.Group = old+"-open"+string(send.Callee), old
 	case talk != nil && talk.Leg != nil && talk.Leg.Group != nil && talk.Leg.Group.Name != "":
 		talk.Leg.Group.Name = old
-	default:
-		return message
 	}
-	changed, _ := frames.EncodeUp(nil, frames.Binary, f) // it was decoded just now
-	return changed
 }
 
 // repeatEnd shows an old ticket, and says that the call was hung up at the time of that ticket.

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 )
 
 // networkState is the state of a person's connection to the nodes. Media takes another path.
@@ -50,7 +52,7 @@ func (a *app) connect(ctx context.Context, _, _ string) (net.Conn, error) {
 	go c.carry(appEnd, nodeEnd, &c.sent)
 	go c.carry(nodeEnd, appEnd, &c.received)
 	if w.story.Lies {
-		return &keyReuser{Conn: conn}, nil
+		return testnode.Modify(conn, reuseKeys), nil
 	}
 	return conn, nil
 }

@@ -14,12 +14,6 @@ const (
 	pingTime = 30 * time.Second
 )
 
-// The values of [Record.Doubt].
-const (
-	SilenceDoubt  = pingTime         // a dead device's connection looks open
-	LostNodeDoubt = 70 * time.Second // the node of that device is lost or silent, too
-)
-
 // Call stands for the whole call where a stay can be the subject of a record.
 var Call = Key{}
 
@@ -47,9 +41,6 @@ type Record struct {
 
 	// Exact is set if somebody has ended the talk on purpose, and two devices were there until then.
 	Exact bool
-	// Doubt is by how much Talk may be too long, because a device may have died unnoticed before the end. It is 0 if two
-	// devices have confirmed the end, or if a home has seen the loss that has ended the talk.
-	Doubt time.Duration
 	// Settled is set if the devices that were there last will say nothing more about the subject.
 	Settled bool
 	// AwaitsReturn is set if Talk or WithMedia grows when a missing device returns. Another device has had media from
@@ -72,7 +63,6 @@ func (g *Log) Fold(q Question) Record {
 	r := Record{
 		Talk: sum.Talk, Reported: sum.Talk + end.reportedUntil - end.until, Until: end.until, Media: t.media(own),
 		Exact: end.exact && !sum.Rough, Settled: end.settled && end.until >= own.until-Tolerance,
-		Doubt: end.doubt,
 	}
 	r.WithMedia = min(g.addUp(t, q.Subject, end.heardUntil).Talk, r.Talk)
 	if earlier := g.earlier(q.Subject); earlier.Talk > t.talk(q.Subject, earliest, latest) && end.until < earlier.Until {
@@ -171,14 +161,12 @@ func (t timeline) rough(subject Key, from, until time.Duration) bool {
 type finish struct {
 	until, heardUntil, reportedUntil time.Duration
 
-	doubt time.Duration
-
 	exact, settled bool
 }
 
 // finish looks at each two users who were in the call together, and returns the end of the two who have lasted longest.
 func (t timeline) finish(subject Key) finish {
-	f := finish{until: earliest, heardUntil: earliest, doubt: LostNodeDoubt}
+	f := finish{until: earliest, heardUntil: earliest}
 	t.eachPair(subject, func(i, j int) {
 		f.until = max(f.until, min(t[i].until, t[j].until))
 		f.heardUntil = max(f.heardUntil, min(t[i].heardUntil, t[j].heardUntil))
@@ -204,10 +192,6 @@ func (t timeline) finish(subject Key) finish {
 		f.reportedUntil = max(f.reportedUntil, reported, ownReported)
 		f.exact = f.exact || exact
 		f.settled = f.settled || final
-		if confirmed || a.lostBy(f.until) || b.lostBy(f.until) {
-			f.doubt = 0
-		}
-		f.doubt = min(f.doubt, max(a.doubt(), b.doubt()))
 	})
 	return f
 }
@@ -237,21 +221,6 @@ func (s *span) reportsAbout(other *span) (heard, talked time.Duration) {
 }
 
 func (s *span) leftBy(at time.Duration) bool { return s.witness == Left && s.until <= at+Tolerance }
-
-func (s *span) lostBy(at time.Duration) bool {
-	return s.sawLoss && s.witness == Presumed && s.until <= at+Tolerance
-}
-
-// doubt returns how long before the end of the span its device may have died.
-func (s *span) doubt() time.Duration {
-	switch {
-	case s.witness != Presumed, s.sawLoss:
-		return 0
-	case s.nodeMissing:
-		return LostNodeDoubt
-	}
-	return SilenceDoubt
-}
 
 // confirms reports whether the user was certainly there until this span or the other one has ended. No device confirms
 // that another user leaves a call which goes on, so its home vouches for its connection. That is not enough if the

@@ -45,11 +45,9 @@ type span struct {
 	alive    bool // it is open, and its device is neither missing nor silent
 	replaced bool // its user has a later span
 
-	nodeMissing bool // see [Note.Missing]
-
-	openEnded, deviceTimed, sawLoss bool          // see [Presence]
-	leastUntil                      time.Duration // see [Presence]
-	deducted                        time.Duration // from until; see notice.go
+	openEnded, deviceTimed bool          // see [Presence]
+	leastUntil             time.Duration // see [Presence]
+	deducted               time.Duration // from until; see notice.go
 }
 
 // timeline has the spans of a call, by their start.
@@ -93,9 +91,7 @@ func newSpan(stay *Stay, period *Period, grace time.Duration) span {
 		done:       o.End.Done,
 		wentOn:     o.End.WentOn,
 		openEnded:  b.openEnded,
-		sawLoss:    b.sawLoss,
 	}
-	s.nodeMissing = o.Note.Missing
 	s.deviceTimed, s.leastUntil = b.deviceTimed, start+b.leastUntil
 	s.deaf = o.Media == protocol.MediaStopped && s.heardUntil < s.until-Tolerance
 	s.unheard = b.media == protocol.MediaConnected && period.HeardByOthers > 0 && s.heardBy < s.until-mediaLag

@@ -44,7 +44,7 @@ type Ticket struct {
 	Rings    []Ring // with Group
 }
 
-// Identity is what a call of two has from the home that has shown its invitation to the callee.
+// Identity has the fields of a call of two that its events must not take from a device.
 type Identity struct {
 	Serial    uint64 // see [Charter]
 	ChannelID string
@@ -80,7 +80,7 @@ func (t *Ticket) appendTo(b, key []byte) []byte {
 		b = appendNumbers(b, uint64(o.LegID), o.Rank, milliseconds(o.Talk), milliseconds(o.Held), bit(o.Joinable),
 			bit(o.Video))
 	}
-	if t.Identity.Serial != 0 || t.Unpaired != "" {
+	if t.Identity != (Identity{}) || t.Unpaired != "" {
 		b = appendNumbers(appendTexts(b, t.Marks, t.Identity.ChannelID, string(t.Unpaired)), t.Identity.Serial)
 	} else if t.Marks != "" {
 		b = appendTexts(b, t.Marks)

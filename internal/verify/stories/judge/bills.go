@@ -35,12 +35,20 @@ func (t *trial) checkBills(legs []*Leg) {
 
 func (s Span) extended(by time.Duration) Span { return Span{s.From, s.To + by} }
 
-// checkNotLowered checks that no event has had an exact time above the bill that is kept.
+// checkNotLowered checks that the bill which is kept has not replaced a longer one. Only an honest exact time may
+// replace a longer estimate.
 func (t *trial) checkNotLowered(s subject, kept Bill) {
 	for _, e := range t.Events {
 		for _, b := range e.Bills {
-			lowered := b.ID == kept.ID && !b.Estimated && ms(b.TalkMs-kept.TalkMs) > atOnce
-			t.expect(s, !lowered, "%s's exact %v has become %v", b.User, round(ms(b.TalkMs)), round(ms(kept.TalkMs)))
+			if b.ID != kept.ID {
+				continue
+			}
+			if b.Rank == kept.Rank {
+				return
+			}
+			mayYield := b.Estimated && !kept.Estimated && !t.Lies
+			t.expect(s, mayYield || ms(b.TalkMs-kept.TalkMs) <= atOnce,
+				"%s's bill of %v has become %v", b.User, round(ms(b.TalkMs)), round(ms(kept.TalkMs)))
 		}
 	}
 }
