@@ -58,7 +58,9 @@ func testDraftsAdvance(t *testing.T, d database) {
 	silent, gone, liar := draft("ben"), draft("cat"), draft("ann")
 	silent.Talking = false
 	liar.Event.OneSided, liar.Event.CallEnd.Talk = true, day
-	must(t, a.Put(ctx, []saved.Draft{draft("ann"), silent, gone, liar}))
+	replayed := draft("ann")
+	replayed.Event.CallEnd, replayed.Talking = &protocol.CallEnd{Reason: invitation.CallHungUp}, false
+	must(t, a.Put(ctx, []saved.Draft{draft("ann"), silent, gone, liar, replayed}))
 	must(t, a.Heartbeat(ctx, hoursAgo(9)))
 	must(t, a.Close(ctx, []saved.DraftKey{gone.Key}))
 	must(t, a.Heartbeat(ctx, hoursAgo(7)))

@@ -12,6 +12,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/core/saved"
+	"github.com/ringfleet/ringfleet/internal/outbound/delivery"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -126,20 +127,12 @@ func better(a, b *protocol.Event) *protocol.Event {
 	if a == nil {
 		return b
 	}
-	for _, good := range []func(*protocol.Event) bool{
-		func(e *protocol.Event) bool { return !e.OneSided },
-		func(e *protocol.Event) bool { return !e.MayBeMadeUp() },
-		func(e *protocol.Event) bool { return e.GroupCall != nil }, // a call of two can become a group
-		func(e *protocol.Event) bool { return e.CallEnd.Reason != invitation.CallLost },
-	} {
-		if good(a) && !good(b) {
-			return a
-		}
-		if good(b) && !good(a) {
-			return b
-		}
+	sameTime := (saved.TalkOf(a) - saved.TalkOf(b)).Abs() <= exactError
+	prefersB := delivery.Rank(b) > delivery.Rank(a)
+	if sameTime && (a.GroupCall == nil) != (b.GroupCall == nil) { // one home has not learned that the call is a group
+		prefersB = b.GroupCall != nil
 	}
-	if saved.TalkOf(b) > saved.TalkOf(a) {
+	if prefersB {
 		return b
 	}
 	return a
