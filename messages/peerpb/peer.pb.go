@@ -6961,6 +6961,8 @@ type LegSync struct {
 	// In a call of two: what tells the call apart from others with this id, and the channel of its invitation.
 	Serial    uint64 `protobuf:"varint,34,opt,name=serial,proto3" json:"serial,omitempty"`
 	ChannelId string `protobuf:"bytes,35,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
+	// How long the sender's seat has been vacant.
+	VacantUs int64 `protobuf:"varint,36,opt,name=vacant_us,json=vacantUs,proto3" json:"vacant_us,omitempty"`
 	// The remaining fields are for group calls.
 	Group  *CallGroup   `protobuf:"bytes,26,opt,name=group,proto3" json:"group,omitempty"`
 	Guests []*CallGuest `protobuf:"bytes,27,rep,name=guests,proto3" json:"guests,omitempty"`
@@ -7215,6 +7217,13 @@ func (x *LegSync) GetChannelId() string {
 		return x.ChannelId
 	}
 	return ""
+}
+
+func (x *LegSync) GetVacantUs() int64 {
+	if x != nil {
+		return x.VacantUs
+	}
+	return 0
 }
 
 func (x *LegSync) GetGroup() *CallGroup {
@@ -9975,7 +9984,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x05claim\x18\n" +
 	" \x01(\v2\x1c.ringfleet.peer.v1.CallClaimH\x00R\x05claim\x124\n" +
 	"\x05limit\x18\v \x01(\v2\x1c.ringfleet.peer.v1.CallLimitH\x00R\x05limitB\t\n" +
-	"\amessage\"\x8f\t\n" +
+	"\amessage\"\xac\t\n" +
 	"\aLegSync\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12+\n" +
 	"\x04side\x18\x02 \x01(\x0e2\x17.ringfleet.peer.v1.SideR\x04side\x12\x15\n" +
@@ -10014,7 +10023,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\ainquiry\x18! \x01(\bR\ainquiry\x12\x16\n" +
 	"\x06serial\x18\" \x01(\x04R\x06serial\x12\x1d\n" +
 	"\n" +
-	"channel_id\x18# \x01(\tR\tchannelId\x122\n" +
+	"channel_id\x18# \x01(\tR\tchannelId\x12\x1b\n" +
+	"\tvacant_us\x18$ \x01(\x03R\bvacantUs\x122\n" +
 	"\x05group\x18\x1a \x01(\v2\x1c.ringfleet.peer.v1.CallGroupR\x05group\x124\n" +
 	"\x06guests\x18\x1b \x03(\v2\x1c.ringfleet.peer.v1.CallGuestR\x06guests\x124\n" +
 	"\byour_end\x18\x1c \x01(\v2\x19.ringfleet.peer.v1.LegEndR\ayourEndB\n" +

@@ -1790,6 +1790,13 @@ func (m *LegSync) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.VacantUs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.VacantUs))
+		i--
+		dAtA[i] = 0x2
+		i--
+		dAtA[i] = 0xa0
+	}
 	if len(m.ChannelId) > 0 {
 		i -= len(m.ChannelId)
 		copy(dAtA[i:], m.ChannelId)
@@ -4171,6 +4178,9 @@ func (m *LegSync) SizeVT() (n int) {
 	l = len(m.ChannelId)
 	if l > 0 {
 		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.VacantUs != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.VacantUs))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -9954,6 +9964,25 @@ func (m *LegSync) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 			}
 			m.ChannelId = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
+		case 36:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field VacantUs", wireType)
+			}
+			m.VacantUs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.VacantUs |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -268,8 +268,12 @@ func (l *leg) disown(s *Step, c *Claim) {
 	end := l.finale.end
 	if end == nil {
 		end = &protocol.CallEnd{Reason: invitation.CallHungUp, Talk: l.ownSeat(s.Now).Held}
-		if m := c.Group.Find(l.user()); m != nil && m.Status == ticket.Seated {
+		switch m := c.Group.Find(l.user()); {
+		case m == nil:
+		case m.Status == ticket.Seated:
 			end.By, end.Moved = l.side, true
+		case m.End != nil && m.End.Reason == invitation.CallLoggedOut && m.LegID == l.own.LegID:
+			end.Reason, end.By = invitation.CallLoggedOut, l.side
 		}
 	}
 	if l.differsFrom(c.Group.Serial) && !l.rebuilt() {

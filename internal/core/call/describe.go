@@ -33,9 +33,6 @@ func (l *leg) shareRoster(now Time) *ticket.Group {
 	g, out := l.group, l.describeGroup(now)
 	out.Detailed = true
 	out.Observations = l.shareLog(now)
-	for i := range l.peers {
-		out.Members[1+i].End = l.peers[i].endForRoster()
-	}
 	l.addConclusions(now, out)
 	for pair := range g.covered {
 		out.Cover(pair[0], pair[1])
@@ -71,7 +68,7 @@ func (l *leg) describeOwn(now Time, clock time.Duration) ticket.Member {
 
 func (l *leg) describeMember(now Time, p *peer, ownClock time.Duration) ticket.Member {
 	m := p.entry(p.user)
-	m.Status = p.status
+	m.Status, m.End = p.status, p.endForRoster()
 	p.ledger.describe(&m)
 	if p.status < ticket.Left { // that invitation may have begun an earlier stay
 		m.Invitation = 0

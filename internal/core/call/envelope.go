@@ -46,12 +46,13 @@ type Sync struct {
 	// Side and Version.Number.
 	Gone bool
 
-	Own      Seat   // the sender's seat
-	Yours    Seat   // what the sender knows about the seat of the receiver's user
-	Replaces uint32 // not 0: the sender's leg has no seat yet, and asks for the seat of this leg
-	Away     bool   // the sender's device is not connected
-	AwayFor  time.Duration
-	Limit    Limit
+	Own       Seat   // the sender's seat
+	Yours     Seat   // what the sender knows about the seat of the receiver's user
+	Replaces  uint32 // not 0: the sender's leg has no seat yet, and asks for the seat of this leg
+	Away      bool   // the sender's device is not connected
+	AwayFor   time.Duration
+	VacantFor time.Duration // with Own.Vacated
+	Limit     Limit
 
 	End     *protocol.CallEnd // nil: the leg goes on
 	Done    bool              // the sender's device knows the end, or its login is over

@@ -214,6 +214,9 @@ func (l *leg) sync(now Time, p *peer) *Sync {
 	if l.group == nil {
 		m.Identity = l.identity
 	}
+	if l.own.Vacated != 0 {
+		m.VacantFor = now.Sub(l.own.vacatedAt)
+	}
 	if l.link.awayAt != 0 {
 		m.AwayFor = now.Sub(l.link.awayAt)
 	}

@@ -222,6 +222,6 @@ func (p *peer) mergeSeat(s *Step, in *Sync) {
 		p.Media, p.Heard = before.Media, before.Heard
 	}
 	if before.Vacated == 0 || before.LegID != p.LegID {
-		p.vacatedAt = s.Now
+		p.vacatedAt = s.Now.Add(-in.VacantFor)
 	}
 }

@@ -166,6 +166,9 @@ func addQualitySamples() {
 			Members: []ticket.Member{{User: "bob"}},
 		}},
 	}}}
+	samples["call_sync_vacant"] = sample{peerwire.KindCall, &call.Envelope{From: address, To: address, Sync: &call.Sync{
+		ID: sampleID, Side: invitation.Callee, Own: call.Seat{Occupant: call.Occupant{LegID: 7}}, VacantFor: time.Second,
+	}}}
 	eventSamples["serial"] = &protocol.Undelivered{Event: protocol.Event{
 		Kind: invitation.EventCallEnded, ID: sampleID, Caller: "alice",
 		Serial: 1_800_000_000_000, Backing: protocol.ByTicket,

@@ -27,6 +27,7 @@ func legSyncMessage(s *call.Sync) *peerpb.LegSync {
 		p.Doubted, p.Observations = s.Doubted, []byte(s.Observations)
 		p.LeaseTerm = s.LeaseTerm
 		p.NoOrders, p.Inquiry = s.NoOrders, s.Inquiry
+		p.VacantUs = microseconds(s.VacantFor)
 		p.Serial, p.ChannelId = s.Identity.Serial, s.Identity.ChannelID
 		p.LimitUs, p.LimitVersion = microseconds(s.Limit.MaxTalk), s.Limit.Version
 		p.EventGrade, p.EventTalkUs = uint32(s.Event.Grade), microseconds(s.Event.Talk)
@@ -53,6 +54,7 @@ func legSyncOf(p *peerpb.LegSync) (*call.Sync, error) {
 		s.Doubted, s.Observations = p.GetDoubted(), string(p.GetObservations())
 		s.LeaseTerm = p.GetLeaseTerm()
 		s.NoOrders, s.Inquiry = p.GetNoOrders(), p.GetInquiry()
+		s.VacantFor = duration(p.GetVacantUs())
 		s.Identity = ticket.Identity{Serial: p.GetSerial(), ChannelID: p.GetChannelId()}
 		s.Limit = call.Limit{MaxTalk: duration(p.GetLimitUs()), Version: p.GetLimitVersion()}
 		s.Own, errs[3] = seatOf(p.GetOwn())
