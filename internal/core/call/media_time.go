@@ -10,6 +10,9 @@ import (
 // This file writes into the log when the device's media has connected and stopped, and reads the times with media that
 // package record computes from these marks.
 
+// maxPendingMedia bounds the changes that wait for the stay. Beyond it, a change replaces the last one.
+const maxPendingMedia = 8
+
 // mediaChange is a state of the media that is not in the log yet, because the leg does not know its stay.
 type mediaChange struct {
 	since     Time
@@ -37,23 +40,30 @@ func (l *leg) dropMedia(now Time) {
 // noteMediaChange notes the state of the seat's media. A device says when its media has stopped, but not when the media
 // has connected again. So that time counts from the report.
 func (l *leg) noteMediaChange(now Time) {
-	switch o := &l.own; o.Media {
-	case protocol.MediaConnected:
-		l.sighting.mediaChange = mediaChange{since: now, connected: true}
-	case protocol.MediaStopped:
-		l.sighting.mediaChange = mediaChange{since: o.answeredAt.Add(o.Heard)}
-	default:
+	o, pending := &l.own, l.sighting.pendingMedia
+	if !o.hadMedia() {
+		return
 	}
+	change := mediaChange{since: now, connected: true}
+	if o.Media == protocol.MediaStopped {
+		change = mediaChange{since: o.answeredAt.Add(o.Heard)}
+	}
+	l.sighting.pendingMedia = append(pending[:min(len(pending), maxPendingMedia-1)], change)
 	l.markMedia()
 }
 
-// markMedia writes the last change of the media into the log, as soon as the leg has a stay.
+// markMedia writes the changes of the media into the log, as soon as the leg has a stay.
 func (l *leg) markMedia() {
-	change := l.sighting.mediaChange
-	if change.since == 0 || !l.observes() {
+	if !l.observes() {
 		return
 	}
-	l.sighting.mediaChange = mediaChange{}
+	for _, change := range l.sighting.pendingMedia {
+		l.addMark(change)
+	}
+	l.sighting.pendingMedia = nil
+}
+
+func (l *leg) addMark(change mediaChange) {
 	marks := &l.log.Enter(l.stayKey()).Marks
 	// The media may have connected before the device came to this home. The summary of its quality has that time, which
 	// is on the seat's clock only for the leg that has answered. A rebuilt call has lost the marks of any earlier leg, so

@@ -24,8 +24,8 @@ type sighting struct {
 	statedAt  Time
 	storedAs  record.Connection // zero: it is not in the log yet
 
-	reportedMedia bool        // the device has reported the state of its media on this connection
-	mediaChange   mediaChange // zero: the log has the last change
+	reportedMedia bool          // the device has reported the state of its media on this connection
+	pendingMedia  []mediaChange // the changes that the log lacks
 }
 
 func (l *leg) stayKey() record.Key { return record.Key{User: l.user(), Number: l.own.Stay} }

@@ -122,7 +122,8 @@ func (c *Chronicle) lostInBriefSilence() bool {
 	return slices.ContainsFunc(c.Legs, func(l *Leg) bool {
 		endsAtReturn := func(a Absence) bool {
 			mayBeLost := a.length() >= callGrace && a.length() <= idleTimeout+callGrace
-			return a.Silent && mayBeLost && around(a.To, atOnce).has(l.Ended)
+			withinOnePing := Span{a.To - pingTime, a.To + atOnce} // the add moves the pings
+			return a.Silent && mayBeLost && withinOnePing.has(l.Ended)
 		}
 		// The silent app shows no loss if its user has hung up meanwhile.
 		wasSilent := func(o *Leg) bool { return slices.ContainsFunc(o.App.Absences, endsAtReturn) }
