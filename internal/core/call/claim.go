@@ -278,6 +278,9 @@ func (l *leg) disown(s *Step, c *Claim) {
 	}
 	if l.differsFrom(c.Group.Serial) && !l.rebuilt() {
 		l.endCall(s, protocol.CallEnd{Reason: invitation.CallHungUp}, endedHere)
+		if l.awaitsGrant() {
+			l.stopWaiting(s)
+		}
 		l.emit(s)
 	}
 	if l.link.awayAt == 0 {
