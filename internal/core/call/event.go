@@ -285,7 +285,7 @@ func (l *leg) talkedOn(p *peer) bool {
 }
 
 // endOfTalk returns the departure that has ended the talk if that was no loss, and otherwise end. A member who returns
-// late knows only of a loss. With that reason, a shorter estimate of another home would outrank this home's event.
+// late knows only of a loss. Its event has the longer time, so it replaces an estimate that had the right reason.
 func (l *leg) endOfTalk(now Time, end protocol.CallEnd) protocol.CallEnd {
 	r := l.measure(now, record.Call)
 	talkedUntil := r.Until + r.Reported - r.Talk // a missing device may still prove the time that another one reports

@@ -89,7 +89,7 @@ var table = [rights]rule{
 
 	// Only the members' homes have measured the seat's time. An old ticket must not outrank their record.
 	Bill: {needs: Confirmed},
-	// A guest may have come since the ticket, and any other reason could outrank the event of that longer call.
+	// A guest may have come since the ticket, so the home does not know how the call has ended.
 	NameEnd: {needs: Admitted, except: byOrigin{OldLoneTicket: Renewed}},
 	// After the linger, the home that has answered may know only an old ticket, too.
 	ReportToldEnd: {needs: Confirmed, except: byOrigin{OldTicket: never, OldLoneTicket: never}},
