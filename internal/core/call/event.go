@@ -201,7 +201,8 @@ func (l *leg) staysOn(now Time, p *peer) bool {
 	return !mediaFailed && l.othersGoOn(now)
 }
 
-// owesCorrection reports whether the devices have proven another talk time than an event has for a subject.
+// owesCorrection reports whether the devices have proven another talk time than an event has for a subject, or
+// the call itself.
 func (l *leg) owesCorrection(now Time, subject record.Key, emitted Event) bool {
 	if emitted.Grade == Final || l.stage != ended {
 		return false
@@ -214,6 +215,10 @@ func (l *leg) owesCorrection(now Time, subject record.Key, emitted Event) bool {
 	change := provenTalk(&r, emitted) - emitted.Talk
 	if emitted.Grade == OneSided {
 		change = change.Abs()
+	}
+	mayLackBills := emitted.Grade == OneSided && l.trust.backing != protocol.ByTicket
+	if mayLackBills && l.anyPeer(func(p *peer) bool { return p.heard() && p.answered() }) {
+		return true
 	}
 	return change > 2*tolerance
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet/events"
 )
 
-// Some receivers answer 503 to an event that they fail on, as a rate limit does to any request. A check tells the two
+// Some receivers answer 503 to an event that they fail on. A rate limit does that to any request. A check tells the two
 // apart. It is a request with one event, which directly follows a repeated refusal. A rate limit refuses the check, too.
 // If the receiver answers it, the refusal counts as an ordinary failure of the first request's events.
 

@@ -51,7 +51,8 @@ func TestRanksOfOtherEvents(t *testing.T) {
 
 // report returns an exact call_ended from a node that has not seen the call begin.
 func report(why invitation.CallEndReason, talk time.Duration) *protocol.Event {
-	return &protocol.Event{Kind: invitation.EventCallEnded, CallEnd: &protocol.CallEnd{Reason: why, Talk: talk}, Recovered: true}
+	end := &protocol.CallEnd{Reason: why, Talk: talk}
+	return &protocol.Event{Kind: invitation.EventCallEnded, CallEnd: end, Recovered: true}
 }
 
 func estimate(why invitation.CallEndReason, talk time.Duration) *protocol.Event {

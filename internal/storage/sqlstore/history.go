@@ -396,7 +396,8 @@ func callOrder(row string) string {
 	score := scoreOf(row, reason, exact, row+".call_witnessed", row+".call_corrected")
 	return fmt.Sprintf(`(CASE WHEN %[2]s THEN %[3]s ELSE -1 END, %[2]s OR %[1]s.call_backing <> %[5]d,
 		CASE WHEN %[2]s THEN 0 ELSE %[4]s END, NOT %[2]s AND %[1]s.call_corrected,
-		CASE WHEN %[2]s THEN 0 ELSE -%[1]s.call_ended_at END)`, row, hasScore(row), score, reasonScore(reason), protocol.Unbacked)
+		CASE WHEN %[2]s THEN 0 ELSE -%[1]s.call_ended_at END)`,
+		row, hasScore(row), score, reasonScore(reason), protocol.Unbacked)
 }
 
 var upsertCall = `INSERT INTO ringfleet_history AS h (invitation, caller, callee, ended_at,

@@ -52,8 +52,8 @@ var (
 			Local: 6, LocalCode: 1, Reason: 4, Unanswered: true, Ended: sampleTime(200),
 		},
 		{
-			RecordID: invitation.ID{0, 1, 1},
-			ID:       invitation.ID{0, 1, 1}, Caller: "alice", CallerDevice: "desk", Callee: "bob", CalleeDevice: "phone",
+			ID: invitation.ID{0, 1, 1}, RecordID: invitation.ID{0, 1, 1},
+			Caller: "alice", CallerDevice: "desk", Callee: "bob", CalleeDevice: "phone",
 			ChannelID: "房间-7", Outcome: 1, Local: 3, Sent: sampleTime(95), Ring: 4 * time.Second, Ended: sampleTime(100),
 			Call: &protocol.CallEnd{Reason: 1, By: 2, Talk: 61_500 * time.Millisecond}, CallEnded: sampleTime(162),
 		},
@@ -66,8 +66,8 @@ var (
 	}
 	// sampleLimited and sampleOrder are in the samples from format 3 on.
 	sampleLimited = sqlstore.Record{
-		RecordID: invitation.ID{0, 5, 5},
-		ID:       invitation.ID{0, 5, 5}, Caller: "zoe", Callee: "fred", CalleeDevice: "phone", Outcome: 1, Ended: sampleTime(260),
+		ID: invitation.ID{0, 5, 5}, RecordID: invitation.ID{0, 5, 5},
+		Caller: "zoe", Callee: "fred", CalleeDevice: "phone", Outcome: 1, Ended: sampleTime(260),
 		Call: &protocol.CallEnd{Reason: 1, Talk: 20 * time.Second, TimeLimit: true}, CallEnded: sampleTime(290),
 		Estimated: true, Unconfirmed: 10 * time.Second, Media: 3,
 	}
@@ -81,8 +81,8 @@ var (
 	sampleLogout = sqlstore.Logout{User: "fred", Device: "phone", Through: 1 << 42, At: sampleTime(290)}
 	// sampleMeasured is in the samples from format 7 on.
 	sampleMeasured = sqlstore.Record{
-		RecordID: invitation.ID{0, 7, 7},
-		ID:       invitation.ID{0, 7, 7}, Caller: "kim", Callee: "lee", CalleeDevice: "phone", Outcome: 1, Ended: sampleTime(261),
+		ID: invitation.ID{0, 7, 7}, RecordID: invitation.ID{0, 7, 7},
+		Caller: "kim", Callee: "lee", CalleeDevice: "phone", Outcome: 1, Ended: sampleTime(261),
 		Call: &protocol.CallEnd{Reason: 1, By: 1, Talk: 20 * time.Second}, CallEnded: sampleTime(281),
 		CallerQuality: &invitation.Quality{Microphone: 3, Poor: 20 * time.Second},
 		CalleeQuality: &invitation.Quality{
@@ -92,8 +92,8 @@ var (
 	}
 	// sampleWithoutMedia is in the samples from format 10 on.
 	sampleWithoutMedia = sqlstore.Record{
-		RecordID: invitation.ID{0, 10, 10},
-		ID:       invitation.ID{0, 10, 10}, Caller: "max", Callee: "ned", CalleeDevice: "phone", Outcome: 1, Ended: sampleTime(262),
+		ID: invitation.ID{0, 10, 10}, RecordID: invitation.ID{0, 10, 10},
+		Caller: "max", Callee: "ned", CalleeDevice: "phone", Outcome: 1, Ended: sampleTime(262),
 		Call: &protocol.CallEnd{Reason: 1, Talk: 25 * time.Second, NoMedia: true}, CallEnded: sampleTime(287),
 		Media: 2, CallerMediaTime: new(15 * time.Second), CalleeMediaTime: new(time.Duration(0)),
 	}

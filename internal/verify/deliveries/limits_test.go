@@ -123,7 +123,7 @@ func TestABadEventBehindARateLimit(t *testing.T) {
 					time.Sleep(callGap)
 				}
 				bound := waitingBound
-				if bad == http.StatusServiceUnavailable { // the node cannot tell its refusals from those of the limit
+				if bad == http.StatusServiceUnavailable { // the node cannot tell its refusals from the limit's
 					bound = mendedBound
 				}
 				w.wantAllWithin(bound)

@@ -28,7 +28,7 @@ func (s *switchboard) Dial(ctx context.Context, login invitation.Login, r client
 	return (&client.WebSocket{URLs: []string{s.to.Load().ClientURL()}}).Dial(ctx, login, r)
 }
 
-// lastWords is a webhook receiver that keeps the reason of the last event with each id, as a simple back end does.
+// lastWords is a webhook receiver that keeps the reason of the last event of each kind and call.
 type lastWords struct{ sync.Map }
 
 func (l *lastWords) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -37,7 +37,7 @@ func (l *lastWords) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusBadRequest)
 	}
 	for _, m := range batch {
-		l.Store(m.ID, m.Data.Reason)
+		l.Store(m.Type+m.Subject, m.Data.Reason)
 	}
 }
 
@@ -75,10 +75,10 @@ func TestWakingNodeReplacesNothing(t *testing.T) {
 		in := <-rings
 		calls = append(calls, out, in)
 		if i >= 18 {
-			want[events.ID(invitation.EventEnded, in.ID())] = "CALLER_CANCELED"
+			want[events.Type(invitation.EventEnded)+in.ID().String()] = "CALLER_CANCELED"
 			continue
 		}
-		want[events.ID(invitation.EventCallEnded, in.ID())] = "HUNG_UP"
+		want[events.Type(invitation.EventCallEnded)+in.ID().String()] = "HUNG_UP"
 		if err := in.Accept(ctx, ""); err != nil {
 			t.Fatal(err)
 		}

@@ -66,11 +66,14 @@ func TestFirstTicketsDoNotShortenABill(t *testing.T) {
 	for name, c := range map[string]struct{ story, want string }{
 		"a page is closed": {"21s ann crashes \n 150s ann starts", "20 s"},
 		"a hang-up":        {"21s ann hangs-up", "20 s"},
-		"a group":          {"3s ann adds cat \n 5s cat answers ann \n 9s cat hangs-up \n 21s ann crashes \n 150s ann starts", "20 s"},
+		"a group": {
+			"3s ann adds cat \n 5s cat answers ann \n 9s cat hangs-up \n 21s ann crashes \n 150s ann starts", "20 s",
+		},
 	} {
 		for _, verb := range []string{"repeats-end", "repeats-call"} {
 			t.Run(name+", "+verb, func(t *testing.T) {
-				p := script(t, "nodes=1 media=unreported lies=true \n 0s ann dials ben \n 1s ben answers ann \n"+c.story+fmt.Sprintf(`
+				const beginning = "nodes=1 media=unreported lies=true \n 0s ann dials ben \n 1s ben answers ann \n"
+				p := script(t, beginning+c.story+fmt.Sprintf(`
 					170s a restarts
 					200s ann %[1]s 0
 					200s ben %[1]s 0
@@ -123,4 +126,17 @@ func TestFirstTicketsDoNotDeleteADraft(t *testing.T) {
 		310s ann holds
 	`)
 	p.wantBills("ann", "call 1: 238 s")
+}
+
+// Ben's node has no proof of the call when he leaves it. Ann then returns with the same time.
+func TestTheReturnOfTheOtherSideProvesTheBills(t *testing.T) {
+	t.Parallel()
+	p := script(t, `nodes=3 latency=20ms
+		  0s ann dials ben
+		  4s ben answers ann
+		 98s ann falls-silent
+		109s cluster replaces-key
+		114s backend logs-out ben
+	`)
+	p.wantBills("ann", "call 1: 110 s")
 }

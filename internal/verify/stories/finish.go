@@ -149,6 +149,9 @@ func (w *world) awaitRecords() {
 	if awaitsStore {
 		w.awaitStore(returned)
 	}
+	if w.story.Lies && awaitsStore && w.countDrafts() > 0 { // an old ticket postpones the drafts of its call
+		w.awaitStore(w.now() + longestReturn)
+	}
 }
 
 // awaitStore waits until a given time for the ends that come from the store. A node makes such an end from a draft, so

@@ -183,11 +183,14 @@ func TestADraftHasTheTimeWithMedia(t *testing.T) {
 // The nodes have lost ann's reports, and her ticket is invalid. Zero would say that she has never had media.
 func TestTheTimeWithMediaIsAbsentIfAllItsReportsAreLost(t *testing.T) {
 	t.Parallel()
-	script(t, `nodes=3 latency=20ms
+	p := script(t, `nodes=3 latency=20ms
 		  0s ann dials ben
 		  4s ben answers ann
-		 98s ann falls-silent
-		109s cluster replaces-key
-		114s backend logs-out ben
-	`).wantMediaTime("ann", "none of 110 s")
+		4.5s ann crashes
+		4.6s cluster replaces-key # before the first draft
+		 14s backend logs-out ben
+	`)
+	if records := p.RecordsOf("ann", p.Calls()[0]); len(records) != 1 || records[0].MediaTime != nil {
+		t.Errorf("ann has the records %+v, want one without a time with media", records)
+	}
 }

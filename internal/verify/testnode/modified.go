@@ -43,12 +43,14 @@ func (m *modified) Write(written []byte) (int, error) {
 
 // nextFrame takes the next frame, if it is complete.
 func (m *modified) nextFrame() (frame ws.Frame, ok bool) {
-	rest := bytes.NewReader(m.pending)
-	frame, err := ws.ReadFrame(rest)
-	if err == nil {
-		m.pending = m.pending[len(m.pending)-rest.Len():]
+	rest := bytes.NewBuffer(m.pending)
+	header, err := ws.ReadHeader(rest)
+	if err != nil || int64(rest.Len()) < header.Length {
+		return frame, false
 	}
-	return frame, err == nil
+	frame = ws.Frame{Header: header, Payload: rest.Next(int(header.Length))}
+	m.pending = rest.Bytes()
+	return frame, true
 }
 
 func (m *modified) edited(message []byte) []byte {

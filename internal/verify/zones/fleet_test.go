@@ -131,8 +131,8 @@ func (s sink) Deliver(ctx context.Context, batch []events.Encoded) error {
 		if err := json.Unmarshal(e.Body, &m); err != nil {
 			return err
 		}
-		if m.Data.Rank > f.events[m.ID].Rank {
-			f.events[m.ID] = m.Data
+		if key := m.Type + m.Subject; m.Data.Rank > f.events[key].Rank {
+			f.events[key] = m.Data
 		}
 	}
 	return nil
@@ -141,5 +141,5 @@ func (s sink) Deliver(ctx context.Context, batch []events.Encoded) error {
 func (f *fleet) event(kind invitation.EventKind, id invitation.ID) events.Data {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.events[events.ID(kind, id)]
+	return f.events[events.Type(kind)+id.String()]
 }

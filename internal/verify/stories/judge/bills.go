@@ -30,7 +30,8 @@ func (t *trial) checkBills(legs []*Leg) {
 	if t.Lies {
 		right.Most += ReplayTime
 	}
-	t.expect(s, right.errorOf(sum) <= max(bound, atOnce), "%s's %d bills have %v, not %v", user, len(bills), round(sum), right)
+	t.expect(s, right.errorOf(sum) <= max(bound, atOnce),
+		"%s's %d bills have %v, not %v", user, len(bills), round(sum), right)
 }
 
 func (s Span) extended(by time.Duration) Span { return Span{s.From, s.To + by} }
