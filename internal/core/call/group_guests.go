@@ -166,7 +166,7 @@ func (h *Home) groupOf(s *Step, send *protocol.Call) (*ticket.Group, invitation.
 		known := h.openCall(send.Group, send.Video, send.ChannelID)
 		l = h.inCall(known.ID)
 		if l == nil {
-			known.Serial = cmp.Or(known.Serial, newSerial(s))
+			known.Serial = cmp.Or(known.Serial, openSerial(s, send))
 			return known, ""
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -16,8 +17,12 @@ import (
 // A call can get two serials while it begins, because its callee or its host has changed nodes. Its legs then agree on
 // one of them. Any other legs with different serials ignore each other, so that an old ticket cannot disturb a new call.
 
-// openingTime is how far apart the first invitations of one open call can be sent, or be sent again at a new home.
-const openingTime = 3 * time.Minute
+const (
+	// openingTime is how far apart the serials of one open call can be, because its host sends through several nodes.
+	openingTime = 4 * time.Minute
+	// resumingTime is the same if the host has brought a ringing invitation to a new home. That serial is odd.
+	resumingTime = openingTime + 2*invitation.MaxTimer
+)
 
 // newSerial returns the serial for a call that begins now. It is 0 while a member would report the call without it.
 func newSerial(s *Step) uint64 {
@@ -25,6 +30,15 @@ func newSerial(s *Step) uint64 {
 		return 0
 	}
 	return s.WallClock
+}
+
+// openSerial returns the serial for an open call that a send begins at this home.
+func openSerial(s *Step, send *protocol.Call) uint64 {
+	serial := newSerial(s) &^ 1
+	if serial != 0 && send.Resumed != nil {
+		serial++
+	}
+	return serial
 }
 
 // noteInvitation applies the invitation to a leg of a call of two, as soon as the home has it. After a change of nodes
@@ -69,7 +83,11 @@ func (l *leg) differsFrom(other uint64) bool {
 	case own == 0, other == 0:
 		return false
 	case l.charter().Open():
-		return max(own, other)-min(own, other) > uint64(openingTime.Milliseconds())
+		later, allowed := max(own, other), openingTime
+		if later%2 == 1 {
+			allowed = resumingTime
+		}
+		return later-min(own, other) > uint64(allowed.Milliseconds())
 	}
 	return own != other
 }
@@ -104,8 +122,10 @@ func (l *leg) recallSerial(s *Step, t *ticket.Ticket) {
 	}
 }
 
-// isPast reports whether a serial that a device has named cannot win against the serial of a later call.
-func isPast(s *Step, serial uint64) bool { return serial < s.WallClock }
+// isPast reports whether any node can have given a serial that a device has named. The clocks of nodes can differ.
+func isPast(s *Step, serial uint64) bool {
+	return serial < s.WallClock+uint64(ticketMargin.Milliseconds())
+}
 
 // adoptSerial applies another serial of the call. In a call of two the later one wins, because the callee's latest home
 // has given it. In an open call the earlier one wins, because a host repeats its invitations during the call.

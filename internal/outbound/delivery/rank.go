@@ -13,8 +13,8 @@ const (
 	detailBits = 46 // enough for 2,000 years; with 7 bits for the class, a rank stays below 2^53
 	maxDetail  = 1<<detailBits - 1
 
-	// Earlier releases have used the lower halves of these classes for estimates, and higher classes for exact times. So
-	// an event with a score never outranks an exact time of such a release.
+	// The previous release has its exact times in higher classes than these, so an event with a score never outranks
+	// them. It has its estimates of a hang-up up there, too, and all other estimates below the scores.
 	callClass, stayClass = 21, 1
 	scoreBase            = 1 << (detailBits - 1)
 )

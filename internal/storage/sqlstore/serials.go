@@ -15,6 +15,9 @@ import (
 // that id belongs to the first serial that the history has seen. Each further call gets a row under its record id, as
 // if an invitation with that id had begun it. An event without a serial belongs to the first call.
 
+// clockSkewMs is how much the wall clocks of two nodes may differ.
+const clockSkewMs = 180_000
+
 // rowOwner is the call that has the row of an invitation.
 type rowOwner struct {
 	serial  int64
@@ -32,7 +35,7 @@ func (owners rowOwners) separates(e *protocol.Event) bool {
 	case o.serial != 0:
 		return o.serial != serial
 	}
-	return o.endedAt != 0 && o.endedAt < serial-claimSlackMs // that call had ended before this one rang
+	return o.endedAt != 0 && o.endedAt < serial-clockSkewMs // that call had ended before this one rang
 }
 
 // serialOf returns the serial by which an event chooses its row, or 0. A call that may be made up gets no further row.

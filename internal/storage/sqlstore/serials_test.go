@@ -18,7 +18,7 @@ func rungAt(second int, e *protocol.Event) *protocol.Event {
 }
 
 func testCallsWithOneID(t *testing.T, d database) {
-	s, first := d.open(t), ended("x", "alice", "bob", invitation.Accepted, 0)
+	s, first := d.open(t), ended("x", "alice", "bob", invitation.Accepted, -200)
 	group := &protocol.GroupCall{ID: first.ID, Caller: "alice", Callee: "bob"}
 	madeUp := rungAt(400, callEnded(first, 99, true))
 	add(t, s, first, callEnded(first, 1, false)) // from before the serials

@@ -140,3 +140,32 @@ func TestTheReturnOfTheOtherSideProvesTheBills(t *testing.T) {
 	`)
 	p.wantBills("ann", "call 1: 110 s")
 }
+
+// The clocks jump, so that the ring seems to have lasted for nine minutes when its host changes nodes.
+func TestAnOpenCallWithALongRingKeepsItsHost(t *testing.T) {
+	t.Parallel()
+	p := script(t, `nodes=3 latency=20ms
+		 1s ann opens ben cat
+		 4s a is-off 9m
+		 4s b is-off 9m
+		 4s c is-off 9m
+		 5s a dies
+		25s ben answers ann
+		28s cat answers ann
+		90s ann hangs-up
+	`)
+	p.wantBills("ann", "call 1: 65 s")
+}
+
+func TestACallKeepsItsIDAfterANewKeyAlthoughAClockWasAhead(t *testing.T) {
+	t.Parallel()
+	p := script(t, `nodes=1
+		 0s a is-off 90s
+		 1s ann dials ben
+		 2s ben answers ann
+		25s a is-off 0s
+		26s cluster replaces-key
+		50s ann hangs-up
+	`)
+	p.wantBills("ann", "call 1: 48 s")
+}
