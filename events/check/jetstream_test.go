@@ -210,14 +210,11 @@ func TestJetStreamWithoutAcknowledgements(t *testing.T) {
 	}
 }
 
-// TestJetStreamCorrection: within the duplicate window a corrected outcome is stored, and a repeated event is not.
-func TestJetStreamCorrection(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
+// deliveringTo returns a node's events, and the stream of JetStream that stores the events with a subject.
+func deliveringTo(t *testing.T, subject string) (*delivery.Stream, jetstream.Stream) {
+	t.Helper()
 	publisher, _, js := connected(t, sink.Config{})
-	stored, err := js.CreateStream(ctx, jetstream.StreamConfig{
-		Name: "RINGFLEET", Subjects: []string{"ringfleet.events.>"},
-	})
+	stored, err := js.CreateStream(t.Context(), jetstream.StreamConfig{Name: "RINGFLEET", Subjects: []string{subject}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -227,7 +224,15 @@ func TestJetStreamCorrection(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer stream.Close()
+	t.Cleanup(stream.Close)
+	return stream, stored
+}
+
+// TestJetStreamCorrection: within the duplicate window a corrected outcome is stored, and a repeated event is not.
+func TestJetStreamCorrection(t *testing.T) {
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	stream, stored := deliveringTo(t, "ringfleet.events.>")
 	for _, outcome := range []invitation.Outcome{
 		invitation.Canceled, invitation.Canceled, invitation.Accepted, invitation.Accepted,
 	} {
@@ -253,20 +258,7 @@ func TestJetStreamWithOnlyBills(t *testing.T) {
 	const calls = 150
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	publisher, _, js := connected(t, sink.Config{})
-	stored, err := js.CreateStream(ctx, jetstream.StreamConfig{
-		Name: "BILLS", Subjects: []string{"ringfleet.events.call_ended"},
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	stream, err := delivery.New(
-		delivery.Settings{Config: events.Config{Sinks: []events.SinkConfig{{Name: "nats", Sink: publisher}}}},
-	)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer stream.Close()
+	stream, stored := deliveringTo(t, "ringfleet.events.call_ended")
 	for call := range calls {
 		for _, kind := range []invitation.EventKind{invitation.EventSent, invitation.EventEnded, invitation.EventCallEnded} {
 			e := ended(fmt.Sprint(call))
