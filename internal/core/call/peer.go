@@ -222,6 +222,7 @@ func (p *peer) mergeSeat(s *Step, in *Sync) {
 		p.Media, p.Heard = before.Media, before.Heard
 	}
 	if before.Vacated == 0 || before.LegID != p.LegID {
-		p.vacatedAt = s.Now.Add(-in.VacantFor)
+		// A new home first hears of the members who have left earlier, so that its call ends with the right reason.
+		p.vacatedAt = s.Now.Add(-min(in.VacantFor, vacancy-tolerance))
 	}
 }
