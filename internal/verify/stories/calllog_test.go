@@ -229,3 +229,16 @@ func TestAnAnswerWithoutANetworkAfterTheCancelLeavesAMissedCall(t *testing.T) {
 		}
 	}
 }
+
+// By the clock of node a, the ring of the team ends while cat's later call rings. The judge checks her call log.
+func TestARingThatAColleagueHasTakenIsNoCrossingCall(t *testing.T) {
+	t.Parallel()
+	script(t, `nodes=3
+		 0s a is-off 30s
+		 2s ann dials-team ben cat
+		 4s ben answers ann
+		 7s ann hangs-up
+		25s cat dials ann
+		44s ann answers cat
+	`)
+}
