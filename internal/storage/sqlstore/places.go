@@ -75,7 +75,10 @@ var (
 	wasUnanswered = placeHasRecord(isOwnOutcome + " AND NOT " + isAccepted)
 
 	placeHasOwnEnd = placeHasRecord("h.call_ended_at >= " + askedAt + " OR " + placeHasStayEnd("s.ended_at >= "+askedAt))
-	placeHasAnyEnd = placeHasRecord("h.call_ended_at <> 0 OR " + placeHasStayEnd("TRUE"))
+	placeHasAnyEnd = placeHasRecord("h.call_ended_at <> 0 OR " + placeHasStayEnd("TRUE") + " OR " + endedAsCallOfTwo)
+
+	// endedAsCallOfTwo is the condition that the record h adds a user to a call that has ended as a call of two.
+	endedAsCallOfTwo = exists("ringfleet_history AS c", "c.invitation = h.call_id AND c.call_ended_at <> 0")
 
 	// The call_hash of a group call is also the subject of its drafts.
 	placeHasDraft = "(" + hasDraft("ringfleet_places.subject") + " OR " +

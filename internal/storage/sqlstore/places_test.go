@@ -110,6 +110,13 @@ func testPlacesAreFreed(t *testing.T, d database) {
 		{name: "added to a call that has ended", free: true, happens: func(n string) {
 			add(t, s, inGroup(accepted(n), "short"), inGroup(callEnded(accepted("short"), 5, false), "short"))
 		}},
+		{name: "added to a call that has ended as a call of two", at: 61, free: true, happens: func(n string) {
+			end := callEnded(accepted("recovered"), 5, false)
+			end.Recovered = true
+			draft := putDraftOf(t, s, end, after(2))
+			must(t, process(s, "a.1").Close(t.Context(), []saved.DraftKey{draft}))
+			add(t, s, accepted("recovered"), end, inGroup(accepted(n), "recovered"))
+		}},
 	} {
 		one := &invitation.Decision{MaxTalk: c.maxTalk, Places: invitation.Places{Key: c.name, Max: 1}}
 		_, _, err := s.TakePlace(t.Context(), asking(ring(c.name), one, after(-3)))
