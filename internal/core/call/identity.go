@@ -11,7 +11,7 @@ import (
 )
 
 // The id of an invitation comes from a key that its sender chooses, so two calls can have the same id. Their serials
-// tell them apart in events and records. A serial is the wall clock of a node. The callee's home gives it when its
+// tell them apart in events and records. A serial is the wall clock of a node. The callee's home assigns it when its
 // device rings, and the host's home when an open call begins. Syncs and tickets pass it on.
 //
 // A call can get two serials while it begins, because its callee or its host has changed nodes. Its legs then agree on
@@ -20,7 +20,8 @@ import (
 const (
 	// openingTime is how far apart the serials of one open call can be, because its host sends through several nodes.
 	openingTime = 4 * time.Minute
-	// resumingTime is the same if the host has brought a ringing invitation to a new home. That serial is odd.
+	// resumingTime replaces openingTime if the host has brought a ringing invitation to a new home. An odd serial
+	// marks that case.
 	resumingTime = openingTime + 2*invitation.MaxTimer
 )
 
@@ -127,8 +128,8 @@ func isPast(s *Step, serial uint64) bool {
 	return serial < s.WallClock+uint64(ticketMargin.Milliseconds())
 }
 
-// adoptSerial applies another serial of the call. In a call of two the later one wins, because the callee's latest home
-// has given it. In an open call the earlier one wins, because a host repeats its invitations during the call.
+// adoptSerial merges another serial into the call's. A call of two keeps the later one, which comes from the callee's
+// latest home. An open call keeps the earlier one, because a host repeats its invitations during the call.
 func (l *leg) adoptSerial(serial uint64) {
 	switch g := l.group; {
 	case l.group == nil:

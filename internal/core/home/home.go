@@ -65,7 +65,7 @@ type outgoing struct {
 	id        invitation.ID
 	callee    invitation.User // set if this home has counted the send, until [Home.OpenCall]
 	sentTo    invitation.User // set together with sent
-	channelID string          // the same
+	channelID string          // set together with sent
 	live      bool            // see [ToHome.Live]
 	awaitsEnd bool            // see [ToHome.AwaitsEnd]
 	// reportedOnly is set if the record was made for a report of an outcome. No send was needed to create such a record,

@@ -127,8 +127,8 @@ type Backing uint8
 // The backings. Their numbers are part of the peer protocol and of the store's format.
 const (
 	Unbacked        Backing = iota
-	CallerSawAccept         // a node has seen the accept. That proves no time of the callee
-	CalleeSawAccept         // the same, and the device is the callee's
+	CallerSawAccept         // the caller reports, and a node has seen the accept; this proves no time of the callee
+	CalleeSawAccept         // the callee reports, and a node has seen the accept
 	ByTicket                // a ticket shows until when the other side was in the call
 )
 

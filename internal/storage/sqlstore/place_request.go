@@ -261,7 +261,7 @@ const (
 	placeKeyColumns = "key_hash, taken, counted_at, taken_at"
 )
 
-// insert writes the row of an invitation. A repeated question begins the row anew, because it may be about a new call.
+// insert writes the row of an invitation. A repeated question resets the row, because it may be about a new call.
 func (r placeRequest) insert(ctx context.Context, place string) error {
 	hold := min(max(r.Decision.MaxTalk, draftTime), invitation.MaxTimeLimit)
 	statement := `INSERT INTO ringfleet_places (` + placeColumns + `) VALUES ($1, $2, $3, $4, $5, $6, $7)

@@ -132,7 +132,7 @@ func TestACallBackAfterACrashSharesItsPlace(t *testing.T) {
 	}
 }
 
-// Both users log in anew for each call, so that no device remembers the id.
+// Both users log in again for each call, so that no device remembers the id.
 func TestPlacesOfCallsWithOneKey(t *testing.T) {
 	for name, c := range map[string]struct {
 		pause   time.Duration

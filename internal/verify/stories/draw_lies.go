@@ -91,7 +91,7 @@ func (a *author) lie() {
 	}
 }
 
-// forgetCalls lets all users log in anew, so that neither their apps nor their homes know the old ids.
+// forgetCalls logs all users in again, so that neither their apps nor their homes know the old ids.
 func (a *author) forgetCalls() {
 	for _, user := range a.cast {
 		a.say(user, "logs-out")

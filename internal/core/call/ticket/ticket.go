@@ -70,7 +70,7 @@ func (k Keys) Seal(h Holder, t *Ticket) string { return new(Sealer).Seal(k, h, t
 // appendTo appends the content of a ticket to an empty buffer.
 func (t *Ticket) appendTo(b, key []byte) []byte {
 	others := t.Others
-	if t.Unpaired != "" { // an empty seat fits no leg, so nodes of earlier releases ignore the ticket
+	if t.Unpaired != "" { // an empty seat fits no leg, so an older node ignores the ticket during a rolling upgrade
 		others = []Seat{{}}
 	}
 	b = appendNumbers(b,
