@@ -205,12 +205,21 @@ const maxPendingHooks = 32
 // checkPermission calls MayInvite for a Send, in its own goroutine. If too many Sends are already waiting, it starts no
 // goroutine, and returns the check as a function for the reader to call.
 func (c *conn) checkPermission(up protocol.Up) func() {
+	id := sendID{c.id, up.Call.RequestID}
+	if first := c.g.undecided.add(id); !first {
+		return nil
+	}
 	judge := c.g.adds.inTurn(c.id, up.Call, func() {
-		if a := c.g.maySend(c.user, c.device, c.session(), &up); a.Error != invitation.OK {
-			c.answer(up.Call, a)
-			return
+		a, transmissions := c.g.undecided.decide(id, func() protocol.Answer {
+			return c.g.maySend(c.user, c.device, c.session(), &up)
+		})
+		for range transmissions {
+			if a.Error == invitation.OK {
+				c.forward(up)
+			} else {
+				c.answer(up.Call, a)
+			}
 		}
-		c.forward(up)
 	})
 	if c.pendingHooks.Add(1) > maxPendingHooks {
 		c.pendingHooks.Add(-1)

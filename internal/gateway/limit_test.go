@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/netip"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -341,5 +342,43 @@ func TestBackendErrors(t *testing.T) {
 		if e := c.checkEnd(invitation.EndOverloaded); e.RetryAfter != time.Second {
 			t.Errorf("retry after %v", e.RetryAfter)
 		}
+	})
+}
+
+// The hook would refuse a second question about a call, for example because the first question has used up the credit.
+func TestARepeatedSendWaitsForTheFirstDecision(t *testing.T) {
+	var asked sync.Map
+	configure := func(c *gateway.Config) {
+		c.MayInvite = func(_ context.Context, _, callee invitation.User) (bool, error) {
+			if _, again := asked.LoadOrStore(callee, true); again {
+				return false, nil
+			}
+			time.Sleep(2 * time.Second)
+			if callee == "error" {
+				return false, errors.New("the directory is away")
+			}
+			return true, nil
+		}
+	}
+	bubble(t, configure, func(w *world) {
+		c := w.online("alice")
+		sendTwice := func(call protocol.Call) {
+			c.call(call)
+			time.Sleep(time.Second)
+			c.call(call)
+		}
+		sendTwice(send(1, "bob"))
+		for transmission := range 2 {
+			if a := c.answer(1); a.Error != invitation.OK {
+				t.Errorf("transmission %d of the allowed Send is answered with %s", transmission, a.Error)
+			}
+		}
+		sendTwice(send(2, "error"))
+		for transmission := range 2 {
+			if a := c.answer(2); a.Error != invitation.Unavailable {
+				t.Errorf("transmission %d of the undecided Send is answered with %s", transmission, a.Error)
+			}
+		}
+		w.wantLog("attach 1 alice/phone", "say 1 send", "say 1 send")
 	})
 }

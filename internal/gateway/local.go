@@ -130,33 +130,27 @@ func (l *Local) sendAfterHook(up protocol.Up) {
 		l.answer(up.Call, l.g.unavailable(nil))
 		return
 	}
-	if l.repeatsQuestion(up.Call) {
+	id := sendID{l.id, up.Call.RequestID}
+	if first := l.g.undecided.add(id); !first {
 		l.hooks.Add(-1)
 		return
 	}
-	// If the connection has ended, the client repeats the Send.
-	send := l.g.adds.inTurn(l.id, up.Call, func() { _ = l.send(up) })
+	send := l.g.adds.inTurn(l.id, up.Call, func() {
+		a, transmissions := l.g.undecided.decide(id, func() protocol.Answer { return l.check(&up) })
+		for range transmissions {
+			if a.Error == invitation.OK {
+				_ = l.forward(up) // if the connection has ended, the client repeats the Send
+			} else {
+				l.answer(up.Call, a)
+			}
+		}
+	})
 	go func() {
 		defer l.hooks.Add(-1)
-		defer l.g.agentSends.Delete(agentSend{l.id, up.Call.RequestID})
 		if !l.g.contain("panic while handling a frame", send) {
 			l.deliver(protocol.Down{Ending: &protocol.Ending{End: invitation.EndInternal}})
 		}
 	}()
-}
-
-// agentSend identifies a Send of an agent, in all of its transmissions.
-type agentSend struct{ conn, request uint64 }
-
-// repeatsQuestion reports whether an earlier transmission of the agent's Send still waits for the hook, and otherwise
-// notes the Send. The agent may give up at the first rejection. If the hook then allowed a repetition, the invitation
-// would end at once, and its key could not be used for a retry.
-func (l *Local) repeatsQuestion(send *protocol.Call) bool {
-	if l.device != invitation.Agent {
-		return false
-	}
-	_, waits := l.g.agentSends.LoadOrStore(agentSend{l.id, send.RequestID}, struct{}{})
-	return waits
 }
 
 func (l *Local) send(up protocol.Up) error {
@@ -166,6 +160,11 @@ func (l *Local) send(up protocol.Up) error {
 			return nil
 		}
 	}
+	return l.forward(up)
+}
+
+// forward passes a message to the backend.
+func (l *Local) forward(up protocol.Up) error {
 	if err := l.g.backend.Say(l.id, l.user, l.device, up); err != nil {
 		return l.rejected(up, err)
 	}
