@@ -2,8 +2,11 @@ package users
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
@@ -12,15 +15,17 @@ import (
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
-// This file keeps a device from beginning an open call that is in progress; see call.Claim.
+// This file asks the directory before an add is sent. That keeps a device from beginning an open call that is in
+// progress (see call.Claim), and from ringing a user whom the back end has taken out of the call.
 
 const (
-	// claimTimeout is how long a send waits for the directory. After that it goes on, because each leg of the call asks
-	// the directory again before it gets the room.
-	claimTimeout = 500 * time.Millisecond
+	// directoryTimeout is how long a send waits for the directory. After that it goes on, because the legs of the call ask
+	// the directory again.
+	directoryTimeout = 500 * time.Millisecond
 	// skipTime is how long sends do not ask a part of the directory that has not answered. An open call has a send for
 	// each callee, and their waits would add up.
 	skipTime = 2 * time.Second
@@ -46,45 +51,71 @@ func (u *Users) PrepareDeviceAdd(
 	if a == nil {
 		return nil, why, err
 	}
-	charter := call.BeginsCall(a)
-	if charter == nil {
+	if charter := call.BeginsCall(a); charter != nil {
+		a, why = u.checkClaim(ctx, charter, send.Callee, a)
+		return a, why, nil
+	}
+	// The members do not learn of a HangUp for a user who had already left their call.
+	hangUp := &apipb.HangUpRequest{User: string(send.Callee), InvitationId: a.Roster.ID.String()}
+	if _, why = u.askDirectory(ctx, send.Callee, rpc.FindHangUp, hangUp); why == "" {
 		return a, "", nil
 	}
-	a, why = u.checkClaim(ctx, charter, send.Callee, a)
-	return a, why, nil
+	_, err = u.Homes.ExpectGuest(ctx, d, invitation.ID{}, send.Callee, a, 0) // the home stops waiting for the callee
+	return nil, why, err
 }
 
 // checkClaim returns what the claim on a charter prepares. It returns first if it finds no claim.
 func (u *Users) checkClaim(
 	ctx context.Context, c *ticket.Charter, callee invitation.User, first *protocol.Addition,
 ) (*protocol.Addition, invitation.Cause) {
-	shard := invitation.ShardOf(c.Caller)
-	if u.silent.has(shard) {
-		return first, ""
-	}
-	limited, cancel := context.WithTimeout(ctx, claimTimeout)
-	defer cancel()
 	query := &peerpb.ClaimQuery{CallId: c.ID[:], Caller: string(c.Caller), Guest: string(callee)}
-	response, err := u.Remote.DoAtOwner(limited, shard, rpc.FindClaim, query)
-	prepared, ok := response.(*peerpb.PreparedAdd)
+	group, why := u.askDirectory(ctx, c.Caller, rpc.FindClaim, query)
 	switch {
-	case ctx.Err() != nil:
-		return nil, invitation.NodeRecovering
-	case limited.Err() != nil:
-		u.silent.add(shard)
-		return first, ""
-	case err != nil || !ok:
-		return first, ""
-	case prepared.GetCause() != "":
-		return nil, invitation.Cause(prepared.GetCause())
-	case len(prepared.GetCallGroup()) == 0:
+	case why != "":
+		return nil, why
+	case group == "":
 		return first, ""
 	}
-	g := ticket.ParseGroup(string(prepared.GetCallGroup()))
+	g := ticket.ParseGroup(group)
 	if g == nil {
 		return nil, invitation.NodeRecovering
 	}
 	return g.Addition(callee), ""
+}
+
+// askDirectory returns the fields of the peerpb.PreparedAdd with which the owner of a user answers a query. Both are
+// empty if the owner does not answer.
+func (u *Users) askDirectory(
+	ctx context.Context, user invitation.User, method string, query proto.Message,
+) (group string, why invitation.Cause) {
+	shard := invitation.ShardOf(user)
+	if u.silent.has(shard) {
+		return "", ""
+	}
+	limited, cancel := context.WithTimeout(ctx, directoryTimeout)
+	defer cancel()
+	response, _ := u.Remote.DoAtOwner(limited, shard, method, query)
+	switch {
+	case ctx.Err() != nil:
+		return "", invitation.NodeRecovering
+	case limited.Err() != nil:
+		u.silent.add(shard)
+	}
+	prepared, _ := response.(*peerpb.PreparedAdd)
+	return string(prepared.GetCallGroup()), invitation.Cause(prepared.GetCause())
+}
+
+// findHangUp handles [rpc.FindHangUp].
+func (u *Users) findHangUp(_ context.Context, r *apipb.HangUpRequest) (*peerpb.PreparedAdd, error) {
+	id, err := parseID(r.GetInvitationId())
+	if err != nil {
+		return nil, err
+	}
+	namesCall := func(o call.Order) bool { return o.ID == id }
+	if slices.ContainsFunc(u.Orders.Of(invitation.User(r.GetUser())), namesCall) {
+		return &peerpb.PreparedAdd{Cause: string(invitation.MemberRemoved)}, nil
+	}
+	return &peerpb.PreparedAdd{}, nil
 }
 
 // findClaim handles [rpc.FindClaim].

@@ -44,7 +44,7 @@ type Users struct {
 	WallClock    func() time.Time
 	DoNotDisturb func(invitation.User) facts.Busy // for a user in this node's part of the directory
 
-	silent silentShards // see checkClaim
+	silent silentShards // see askDirectory
 }
 
 // Register registers the handlers for the queries of other nodes with u.Remote.
@@ -70,6 +70,7 @@ func (u *Users) Register() {
 	rpc.Handle(u.Remote, rpc.RemoveMemberHere, u.removeMemberHere)
 	rpc.Handle(u.Remote, rpc.PrepareAddHere, u.prepareAddHere, rpc.ReadOnly)
 	rpc.Handle(u.Remote, rpc.FindClaim, u.findClaim, rpc.ReadOnly)
+	rpc.Handle(u.Remote, rpc.FindHangUp, u.findHangUp, rpc.ReadOnly)
 	rpc.Handle(u.Remote, rpc.ExpectGuest, u.expectGuest)
 	rpc.Handle(u.Remote, rpc.ExpectGuestHere, u.expectGuestHere)
 	rpc.Handle(u.Remote, rpc.SeeksCaller, u.seeksCaller, rpc.ReadOnly)

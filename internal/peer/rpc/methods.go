@@ -94,6 +94,10 @@ const (
 	// peerpb.ClaimQuery, and its response a peerpb.PreparedAdd, which is empty if there is no such call.
 	FindClaim = "FindClaim"
 
+	// FindHangUp asks the owner of a user whether it remembers the HangUp in the request. Its response is a
+	// peerpb.PreparedAdd, which is empty if it does not.
+	FindHangUp = "FindHangUp"
+
 	// ListPushesHere does the same as ListPushes for the records of one node.
 	ListPushesHere = "ListPushesHere"
 

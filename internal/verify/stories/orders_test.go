@@ -88,6 +88,33 @@ func TestAHangUpKeepsAFormerMemberOutOfALongCall(t *testing.T) {
 	`).wantEnds("cat", "HUNG_UP by self after 10 s")
 }
 
+func TestAHangUpKeepsAnAddFromRingingAFormerMember(t *testing.T) {
+	t.Parallel()
+	script(t, `
+		nodes=3
+		 0s ann dials ben
+		 1s ben answers ann
+		 3s ann adds cat
+		 4s cat answers ann
+		10s cat hangs-up
+		20s backend hangs-up cat
+		30s ann adds cat
+		40s ann hangs-up
+	`).wantResult(30, "member_removed")
+}
+
+// The judge checks that cat does not ring.
+func TestAHangUpKeepsATransferFromReturningToAFormerMember(t *testing.T) {
+	t.Parallel()
+	script(t, `
+		nodes=1
+		 40s cat dials dan
+		 41s dan answers cat
+		 90s cat transfers ben
+		118s backend hangs-up cat
+	`)
+}
+
 func TestALogoutHoldsForAMemberWhoseTicketIsOld(t *testing.T) {
 	t.Parallel()
 	p := script(t, `
