@@ -26,7 +26,7 @@ type Gateway struct {
 	config     Config
 	backend    Backend
 	adds       addQueues
-	undecided  undecidedSends
+	sends      recentSends
 	log        *slog.Logger
 	sampledLog *logsample.Logger // for records that clients can cause at any rate
 	originLog  *logsample.Logger // rejected pages, sampled by origin

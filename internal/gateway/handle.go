@@ -205,22 +205,16 @@ const maxPendingHooks = 32
 // checkPermission calls MayInvite for a Send, in its own goroutine. If too many Sends are already waiting, it starts no
 // goroutine, and returns the check as a function for the reader to call.
 func (c *conn) checkPermission(up protocol.Up) func() {
-	id := sendID{c.id, up.Call.RequestID}
-	if first := c.g.undecided.add(id); !first {
+	id := idOfSend(c.id, up.Call)
+	known, first := c.g.sends.add(id, c.g.now())
+	if known != nil {
+		c.apply(known)
+	}
+	if !first {
 		return nil
 	}
-	judge := c.g.adds.inTurn(c.id, up.Call, func() {
-		a, transmissions := c.g.undecided.decide(id, func() protocol.Answer {
-			return c.g.maySend(c.user, c.device, c.session(), &up)
-		})
-		for range transmissions {
-			if a.Error == invitation.OK {
-				c.forward(up)
-			} else {
-				c.answer(up.Call, a)
-			}
-		}
-	})
+	maySend := func(up *protocol.Up) protocol.Answer { return c.g.maySend(c.user, c.device, c.session(), up) }
+	judge := c.g.adds.inTurn(c.id, up.Call, func() { c.g.decide(id, up, maySend, c.apply) })
 	if c.pendingHooks.Add(1) > maxPendingHooks {
 		c.pendingHooks.Add(-1)
 		return judge
@@ -230,6 +224,15 @@ func (c *conn) checkPermission(up protocol.Up) func() {
 		c.workSafely(judge)
 	}()
 	return nil
+}
+
+// apply passes a Send on, or rejects it.
+func (c *conn) apply(v *verdict) {
+	if v.answer.Error != invitation.OK {
+		c.answer(v.up.Call, v.answer)
+		return
+	}
+	c.forward(v.up)
 }
 
 // forward passes a message to the backend.

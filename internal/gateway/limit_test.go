@@ -382,3 +382,29 @@ func TestARepeatedSendWaitsForTheFirstDecision(t *testing.T) {
 		w.wantLog("attach 1 alice/phone", "say 1 send", "say 1 send")
 	})
 }
+
+// The repeat has crossed the answer on its way. The hook changes its mind with each question.
+func TestALateRepeatOfASendGetsTheSameDecision(t *testing.T) {
+	var questions atomic.Int32
+	configure := func(c *gateway.Config) {
+		c.MayInvite = func(context.Context, invitation.User, invitation.User) (bool, error) {
+			return questions.Add(1)%2 == 1, nil
+		}
+	}
+	bubble(t, configure, func(w *world) {
+		c := w.online("alice")
+		try := func(request uint64, want invitation.CallError) {
+			c.call(send(request, "bob"))
+			if a := c.answer(request); a.Error != want {
+				t.Errorf("request %d is answered with %s after %d questions", request, a.Error, questions.Load())
+			}
+			time.Sleep(time.Second)
+		}
+		try(1, invitation.OK)
+		try(1, invitation.OK)
+		try(2, invitation.Forbidden)
+		try(2, invitation.Forbidden)
+		time.Sleep(3 * time.Second)
+		try(2, invitation.OK) // the gateway has forgotten the decision
+	})
+}

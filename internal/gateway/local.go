@@ -130,27 +130,31 @@ func (l *Local) sendAfterHook(up protocol.Up) {
 		l.answer(up.Call, l.g.unavailable(nil))
 		return
 	}
-	id := sendID{l.id, up.Call.RequestID}
-	if first := l.g.undecided.add(id); !first {
+	id := idOfSend(l.id, up.Call)
+	known, first := l.g.sends.add(id, l.g.now())
+	if known != nil {
+		l.apply(known)
+	}
+	if !first {
 		l.hooks.Add(-1)
 		return
 	}
-	send := l.g.adds.inTurn(l.id, up.Call, func() {
-		a, transmissions := l.g.undecided.decide(id, func() protocol.Answer { return l.check(&up) })
-		for range transmissions {
-			if a.Error == invitation.OK {
-				_ = l.forward(up) // if the connection has ended, the client repeats the Send
-			} else {
-				l.answer(up.Call, a)
-			}
-		}
-	})
+	send := l.g.adds.inTurn(l.id, up.Call, func() { l.g.decide(id, up, l.check, l.apply) })
 	go func() {
 		defer l.hooks.Add(-1)
 		if !l.g.contain("panic while handling a frame", send) {
 			l.deliver(protocol.Down{Ending: &protocol.Ending{End: invitation.EndInternal}})
 		}
 	}()
+}
+
+// apply passes a Send on, or rejects it.
+func (l *Local) apply(v *verdict) {
+	if v.answer.Error != invitation.OK {
+		l.answer(v.up.Call, v.answer)
+		return
+	}
+	_ = l.forward(v.up) // if the connection has ended, the client repeats the Send
 }
 
 func (l *Local) send(up protocol.Up) error {

@@ -8039,7 +8039,7 @@ func (x *DeviceAdd) GetSession() string {
 	return ""
 }
 
-// PreparedAdd is the response of the methods PrepareAddHere and FindClaim. At most one field is set.
+// PreparedAdd is the response of the methods PrepareAddHere, FindClaim and FindHangUp. At most one field is set.
 type PreparedAdd struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// As in Terms.

@@ -118,13 +118,13 @@ func (l *leg) recallSerial(s *Step, t *ticket.Ticket) {
 	if t.Group != nil {
 		named = t.Group.Serial
 	}
-	if isPast(s, named) {
+	if isPlausible(s, named) {
 		l.link.recalledSerial = named
 	}
 }
 
-// isPast reports whether any node can have given a serial that a device has named. The clocks of nodes can differ.
-func isPast(s *Step, serial uint64) bool {
+// isPlausible reports whether a node can have given a serial that a device has named. The clocks of nodes can differ.
+func isPlausible(s *Step, serial uint64) bool {
 	return serial < s.WallClock+uint64(ticketMargin.Milliseconds())
 }
 

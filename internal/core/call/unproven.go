@@ -187,7 +187,7 @@ func (l *leg) readmit(s *Step, e *Envelope, v Verdict) {
 	if !l.may(standing.Describe) {
 		c := ticket.Charter{ID: g.ID, Caller: u.roster.Caller, Callee: u.roster.Callee}
 		c.Started = min(max(u.roster.Started, 1), startedAt(s, 0))
-		if isPast(s, u.roster.Serial) {
+		if isPlausible(s, u.roster.Serial) {
 			c.Serial = u.roster.Serial
 		}
 		if d := l.own.Details; d != nil {

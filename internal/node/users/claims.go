@@ -24,7 +24,7 @@ import (
 
 const (
 	// directoryTimeout is how long a send waits for the directory. After that it goes on, because the legs of the call ask
-	// the directory again.
+	// the directory again after the answer.
 	directoryTimeout = 500 * time.Millisecond
 	// skipTime is how long sends do not ask a part of the directory that has not answered. An open call has a send for
 	// each callee, and their waits would add up.
@@ -55,7 +55,7 @@ func (u *Users) PrepareDeviceAdd(
 		a, why = u.checkClaim(ctx, charter, send.Callee, a)
 		return a, why, nil
 	}
-	// The members do not learn of a HangUp for a user who had already left their call.
+	// Unless the call is open, its members do not learn of a HangUp for a user who had already left.
 	hangUp := &apipb.HangUpRequest{User: string(send.Callee), InvitationId: a.Roster.ID.String()}
 	if _, why = u.askDirectory(ctx, send.Callee, rpc.FindHangUp, hangUp); why == "" {
 		return a, "", nil
@@ -84,7 +84,7 @@ func (u *Users) checkClaim(
 }
 
 // askDirectory returns the fields of the peerpb.PreparedAdd with which the owner of a user answers a query. Both are
-// empty if the owner does not answer.
+// empty if the owner does not answer within directoryTimeout, unless ctx is done first.
 func (u *Users) askDirectory(
 	ctx context.Context, user invitation.User, method string, query proto.Message,
 ) (group string, why invitation.Cause) {
