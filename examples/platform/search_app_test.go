@@ -65,7 +65,14 @@ func (w *world) signIn(user string) *browser {
 		},
 	})
 	w.running.Go(func() {
-		if errors.Is(b.Login(w.ctx()), invitation.EndUnauthorized) { // the sign-out has overtaken the login
+		// Without a deadline Login gives up after 15 s, and a storm with a kill can last for longer.
+		ctx, cancel := context.WithTimeout(w.ctx(), calmTime)
+		defer cancel()
+		err := b.Login(ctx)
+		if err != nil {
+			w.note("%s cannot log in: %v", b.name, err)
+		}
+		if errors.Is(err, invitation.EndUnauthorized) { // the sign-out has overtaken the login
 			b.told.Store(true)
 		}
 	})
