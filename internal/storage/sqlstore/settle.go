@@ -251,14 +251,15 @@ func readEnds(ctx context.Context, tx *sql.Tx, events []*protocol.Event) (map[en
 		ids[i] = e.ID.String()
 	}
 	var args arguments
+	// A stay has no side, and its event tells only a member from the back end. So any side stands for a member.
 	query := fmt.Sprintf(`
 		SELECT invitation, caller, callee, '', '', 0,
 				call_reason, call_ended_by, call_time_limit, call_no_media, call_one_sided, call_backing,
 				call_estimated, talk_ms, unconfirmed_ms
 			FROM ringfleet_history WHERE invitation IN (%[1]s) AND call_ended_at <> 0
 		UNION ALL SELECT call_id, '', '', call_hash, user_hash, stay,
-				reason, 0, time_limit, no_media, FALSE, 0, estimated, talk_ms, unconfirmed_ms
-			FROM ringfleet_stays WHERE call_id IN (%[1]s)`, args.addTexts(ids))
+				reason, CASE WHEN by_backend THEN 0 ELSE %[2]d END, time_limit, no_media, FALSE, 0, estimated, talk_ms, unconfirmed_ms
+			FROM ringfleet_stays WHERE call_id IN (%[1]s)`, args.addTexts(ids), invitation.Caller)
 	_, err := collect(ctx, tx, func(rows *sql.Rows) (key endKey, err error) {
 		var id string
 		var call protocol.GroupCall

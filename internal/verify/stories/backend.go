@@ -83,6 +83,7 @@ func (w *world) receiveEvents(from *process, body []byte) error {
 	var batch []struct {
 		ID   string      `json:"id"`
 		Type string      `json:"type"`
+		Time time.Time   `json:"time"`
 		Data judge.Event `json:"data"`
 	}
 	if err := json.Unmarshal(body, &batch); err != nil {
@@ -94,7 +95,7 @@ func (w *world) receiveEvents(from *process, body []byte) error {
 			if e.Outcome == "forgotten" && e.State == "IDLE" {
 				continue // it only frees a reservation, and the call may still begin; see docs/backends/limits.md
 			}
-			e.ID, e.At = message.ID, w.now()
+			e.ID, e.At, e.Made = message.ID, w.now(), w.now()-time.Since(message.Time)
 			e.Invitation = cmp.Or(e.ChannelID, e.Invitation) // see dialOptions
 			e.Type = strings.TrimPrefix(message.Type, "com.ringfleet.invitation.")
 			w.chronicle.Events = append(w.chronicle.Events, e)

@@ -281,3 +281,16 @@ func TestAResumedFirstRingIsAwaitedAfterItsHostHasLeft(t *testing.T) {
 		58s cat hangs-up
 	`).wantMemberLeft("cat", "6 s of 6 s")
 }
+
+// The judge checks who has ended each stay.
+func TestADraftDoesNotBlameTheBackEndForAMembersHangUp(t *testing.T) {
+	t.Parallel()
+	script(t, `
+		nodes=1 latency=1ms devices=multi media=reported no-media=31.2s
+		  0s cat opens dan ann
+		  1s dan answers cat
+		 52s dan falls-silent
+		 78s cat hangs-up
+		335s cluster restarts
+	`)
+}

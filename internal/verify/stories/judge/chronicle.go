@@ -292,6 +292,8 @@ type Event struct {
 	ID   string `json:"-"`
 	Type string `json:"-"`
 	At   Time   `json:"-"`
+	// Made is the event's own time. After an outage of the receiver, events can arrive in another order.
+	Made Time `json:"-"`
 
 	Invitation        string   `json:"invitation"`
 	ChannelID         string   `json:"channel_id"`

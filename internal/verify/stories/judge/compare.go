@@ -79,8 +79,9 @@ func (t *trial) compareLeg(pair *Chronicle, l *Leg) {
 	}
 	near := func(a, b time.Duration) bool { return (a - b).Abs() <= bound }
 
-	sameEnd := l.End.Reason == twin.End.Reason && l.End.By == twin.End.By && l.End.TimeLimit == twin.End.TimeLimit
-	sameEnd = sameEnd && l.End.NoMedia == twin.End.NoMedia
+	sameLimit := l.End.TimeLimit == twin.End.TimeLimit && l.End.NoMedia == twin.End.NoMedia
+	overtaken := l.End.NoMedia && twin.End.TimeLimit // the wait for media begins again after the add's ring
+	sameEnd := l.End.Reason == twin.End.Reason && l.End.By == twin.End.By && (sameLimit || overtaken)
 	sameTalk := near(l.End.Talk, twin.End.Talk) || pair.endedUnproven(l)
 	t.widenIf(s, pair.endedUnproven(l), "the call of an absent app has ended before its time was proven")
 	sameTimes := near(l.Ended, twin.Ended) && sameTalk

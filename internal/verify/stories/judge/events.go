@@ -31,9 +31,12 @@ func (c *Chronicle) sent(kind, call string) (sent []Event) {
 	return sent
 }
 
-// comesOutranked reports whether a back end drops an event, because it already has that id with at least that rank.
+// comesOutranked reports whether a back end drops an event, because an earlier one has that id and at least that rank.
 func (c *Chronicle) comesOutranked(e Event) bool {
-	return slices.ContainsFunc(c.Events, func(o Event) bool { return o.ID == e.ID && o.At < e.At && o.Rank >= e.Rank })
+	return slices.ContainsFunc(c.Events, func(o Event) bool {
+		isEarlier := o.At < e.At || o.Made < e.Made
+		return o.ID == e.ID && isEarlier && o.Rank >= e.Rank
+	})
 }
 
 func ms(n int64) time.Duration { return time.Duration(n) * time.Millisecond }

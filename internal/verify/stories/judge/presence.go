@@ -204,7 +204,8 @@ func (c *Chronicle) together(legs []*Leg) (t company) {
 					corrected := max(p.provenAt, q.provenAt) > parting
 					t.add(both, certain && !corrected, p.unproven || q.unproven)
 					// long-calls.md promises a correction only if "the media of both proves" further talk.
-					if certain && corrected {
+					returnedAt := max(p.provenAt, q.provenAt)
+					if certain && corrected && !c.hangUpWasLost(l, returnedAt) && !c.hangUpWasLost(other, returnedAt) {
 						t.certain = append(t.certain, withMedia.within(both)...)
 					}
 				}
@@ -227,4 +228,11 @@ func (c *Chronicle) present(legs []*Leg) (t company) {
 // countStays returns in how many stays the given legs were.
 func (c *Chronicle) countStays(legs []*Leg) int {
 	return len(slices.DeleteFunc(slices.Clone(legs), func(l *Leg) bool { return c.stayOf(l).latest != l.From }))
+}
+
+// hangUpWasLost reports whether an app has replaced the time of its hang-up with a node's estimate, and a node has then
+// failed before the given time. docs/races.md has this race.
+func (c *Chronicle) hangUpWasLost(l *Leg, before Time) bool {
+	tookEstimate := l.HungUp < before && l.End.Talk < l.HungUp-l.From-atOnce
+	return tookEstimate && c.outages().touches(Span{l.HungUp, before})
 }

@@ -150,7 +150,9 @@ func (t *trial) checkMemberReasons(s subject, legs []*Leg) {
 		}
 		// The nodes cannot tell an old ticket from the return of an app that was absent for that long.
 		returnsLate := func(l *Leg) bool {
-			wasLost := t.mayBeLost(l) < e.At && l.App.away().touches(around(e.At, patience))
+			away := l.App.away()
+			wasAway := away.touches(around(e.Made, patience)) || away.touches(around(e.At, patience))
+			wasLost := t.mayBeLost(l) < e.At && wasAway
 			return wasLost || t.replayedAt(l.user()) <= e.At
 		}
 		mayRepeat := separated || slices.ContainsFunc(t.legsIn(s.call), returnsLate)
