@@ -111,6 +111,9 @@ func (t *Claims) receiveClaim(now Time, e *Envelope) (forSender, forReceiver *Cl
 	user, g := e.To.Device.User, e.Claim.Group
 	key := keyOf(user, &g.Charter)
 	known, exists := t.all[key]
+	if known.closed && succeeds(g, known.Group) {
+		known = claimEntry{}
+	}
 	live := now < known.until
 	if len(g.Members) == 0 {
 		if known.answers(now) {
@@ -152,6 +155,13 @@ func (t *Claims) receiveClaim(now Time, e *Envelope) (forSender, forReceiver *Cl
 		forReceiver = &Claim{Group: g}
 	}
 	return forSender, forReceiver
+}
+
+// succeeds reports whether a group has grown from a later invitation than another one with its charter. Its caller has
+// then used a key again.
+func succeeds(g, earlier *ticket.Group) bool {
+	isProvenCallOfTwo := !g.Open() && !g.Rebuilt && len(g.Members) > 0
+	return isProvenCallOfTwo && earlier.Serial != 0 && g.Serial > earlier.Serial
 }
 
 // closedTime returns how long a claim that is closed now answers questions. After the linger a leg can tell from the

@@ -169,3 +169,24 @@ func TestACallKeepsItsIDAfterANewKeyAlthoughAClockWasAhead(t *testing.T) {
 	`)
 	p.wantBills("ann", "call 1: 48 s")
 }
+
+func TestASecondGroupWithAReusedKeyKeepsItsMembers(t *testing.T) {
+	t.Parallel()
+	script(t, `
+		nodes=3 latency=20ms devices=multi media=unreported lies=true
+		  0s ann dials ben
+		  1s ben answers ann
+		 16s ben transfers cat
+		 18s cat answers ben
+		330s ann hangs-up
+		349s ann logs-out
+		349s ben logs-out
+		352s ann starts
+		352s ben starts
+		352s cat starts
+		356s ann dials ben
+		360s ben answers ann
+		383s ben adds cat
+		388s cat answers ben
+	`).wantBills("cat", "call 1: 312 s", "call 2: 9 s")
+}
