@@ -179,12 +179,17 @@ func (l *leg) learnOfClosedGroup(s *Step, c *Claim) {
 func (l *leg) givenUpAt() Time {
 	g := l.group
 	awayForLong := g.mayBeReported && l.stage == talking
-	answers := func(p *peer) bool { return p.heard() && p.seatKept() }
-	showsLife := l.own.Media == protocol.MediaConnected || l.anyPeer(answers)
+	showsLife := l.own.Media == protocol.MediaConnected || l.resumesGivenUpCall()
 	if g.claiming.fate != fateClosed || !awayForLong || showsLife {
 		return 0
 	}
 	return g.claiming.askedAt.Add(matchTime)
+}
+
+// resumesGivenUpCall reports whether the leg goes on with another member, although the homes had given up their call.
+func (l *leg) resumesGivenUpCall() bool {
+	answers := func(p *peer) bool { return p.heard() && p.seatKept() }
+	return l.group != nil && l.group.claiming.fate == fateClosed && l.anyPeer(answers)
 }
 
 // endIfGivenUp drops the leg without an event, because the back end has all of them. It closes the claim, which the

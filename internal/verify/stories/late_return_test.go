@@ -315,3 +315,22 @@ func TestACorrectionWaitsForTheMissingMemberWhoWasHeardLongest(t *testing.T) {
 		135s cat reconnects
 	`).wantMemberLeft("ann", "116 s of 123 s")
 }
+
+func TestMembersWhoReturnLateLearnThatAnotherHasReturnedTooLate(t *testing.T) {
+	t.Parallel()
+	script(t, `
+		nodes=3 latency=2ms devices=single media=unreported
+		292s ann opens cat dan
+		294s cat answers ann
+		298s ann adds ben
+		304s dan answers ann
+		311s ben answers ann
+		314s backend removes dan cat
+		353s ann disconnects
+		353s dan disconnects
+		353s ben disconnects
+		465s ann reconnects
+		467s dan reconnects
+		467s ben reconnects
+	`).wantEnds("dan", "HUNG_UP by peer after 169 s")
+}
