@@ -55,6 +55,9 @@ func (u *Users) PrepareDeviceAdd(
 		a, why = u.checkClaim(ctx, charter, send.Callee, a)
 		return a, why, nil
 	}
+	if g := ticket.ParseGroup(a.Seats); g == nil || g.Find(send.Callee) == nil {
+		return a, "", nil
+	}
 	// Unless the call is open, its members do not learn of a HangUp for a user who had already left.
 	hangUp := &apipb.HangUpRequest{User: string(send.Callee), InvitationId: a.Roster.ID.String()}
 	if _, why = u.askDirectory(ctx, send.Callee, rpc.FindHangUp, hangUp); why == "" {
