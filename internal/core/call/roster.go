@@ -243,7 +243,9 @@ func (l *leg) endStay(s *Step, p *peer) {
 	if seated { // the user was added again while the device was missing
 		l.depart(s.Now, p, ticket.Lost, nil)
 	}
-	outdated := seated && !p.heard() // this home knows the stay only from a ticket, and another home has seen its end
+	// A leg that has just come knows the stay only from a ticket, and another home may have reported its end.
+	justCame := s.Now < l.link.reportedAt.Add(settleTime)
+	outdated := seated && !p.heard() && justCame
 	if !outdated && l.otherLeftAt(s.Now, p) != 0 {
 		l.emitOtherLeft(s, p)
 	}

@@ -390,3 +390,22 @@ func TestAPausedNodeDoesNotChangeTheRecordOfAStayThatIsOver(t *testing.T) {
 		190s ann hangs-up
 	`).wantMemberLeft("ben", "114 s of 114 s")
 }
+
+func TestAStayIsReportedIfItsUserIsAddedAgainAfterTheLossOfItsNode(t *testing.T) {
+	t.Parallel()
+	script(t, `
+		nodes=3 latency=2ms media=blocked
+		  0s cat opens ben dan ann
+		  3s dan answers cat
+		 16s ann answers cat
+		 22s ben hangs-up
+		 98s ann crashes
+		 99s cat transfers ann
+		106s ann wakes
+		107s ann declines cat
+		118s a dies
+		129s cat answers dan
+		158s dan adds ann
+		159s ann answers dan
+	`).wantMemberLeft("ann", "82 s of 82 s", "46 s of 46 s")
+}

@@ -171,8 +171,9 @@ func (t *trial) checkMemberReasons(s subject, legs []*Leg) {
 			user, round(e.At), e.Reason, e.EndedBy, causes)
 		shown := slices.ContainsFunc(legs, func(l *Leg) bool { return l.End.Reason == e.Reason })
 		crossed := slices.ContainsFunc(legs, func(l *Leg) bool { return t.hungUpAlone(l, e.Reason) })
-		t.widenIf(s, !shown && (separated || crossed), otherReason)
-		t.expect(s, shown || separated || crossed,
+		mayDiffer := separated || crossed || t.replayedAt(user) <= e.At
+		t.widenIf(s, !shown && mayDiffer, otherReason)
+		t.expect(s, shown || mayDiffer,
 			"a member_left at %v has the reason %s, which %s's app has not shown", e.At, e.Reason, user)
 	}
 }
