@@ -78,7 +78,7 @@ type Backend interface {
 type Config struct {
 	// Authenticator decides which user a connection belongs to. Required.
 	Authenticator Authenticator
-	// MayInvite, if set, decides whether caller may invite callee. Repeats of a Send share its answer for some seconds.
+	// MayInvite, if set, decides whether caller may invite callee. Repeats of a Send share its yes or no for 3 s.
 	// If it returns false, the caller receives FORBIDDEN. It may block until ctx is done, which happens after
 	// HookTimeout. The device's other requests do not wait for it. An error that is or wraps an [*invitation.Refusal]
 	// also rejects the Send, and the caller receives its cause and message. For any other error the caller receives

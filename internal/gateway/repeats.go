@@ -9,7 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// A device repeats a Send until the answer reaches it. All transmissions of a Send share one decision of the hook.
+// A device repeats a Send until the answer reaches it. The transmissions of a Send share the hook's yes or no.
 // Otherwise the hook could refuse one and allow another, and a call would ring although its caller has seen it fail.
 
 const (
@@ -38,7 +38,7 @@ type verdict struct {
 	answer protocol.Answer // its Error is OK if the Send may go on
 }
 
-// isFinal reports whether another question must not lead to another result.
+// isFinal reports whether later transmissions must get the same verdict.
 func (v *verdict) isFinal() bool {
 	return v.answer.Error == invitation.OK || v.answer.Error == invitation.Forbidden
 }

@@ -27,6 +27,8 @@ func (l *leg) seatLostAt(s *Step, p *peer) Time {
 	case l.trust.permission == denied:
 	case l.mayStillTalk(p):
 		at = longest
+	case l.hasHadGrace(p, since):
+		at = since
 	default:
 		if heard := l.lastHeardAt(p); heard > p.lastTrace(s.Now) {
 			at = min(heard.Add(s.Config.Grace), longest)
@@ -36,6 +38,12 @@ func (l *leg) seatLostAt(s *Step, p *peer) Time {
 		}
 	}
 	return max(at, l.link.reportedAt.Add(settleTime), l.home.holdUntil, p.keptUntil)
+}
+
+// hasHadGrace reports whether a member has not come back with the others to a call that the homes had given up.
+func (l *leg) hasHadGrace(p *peer, missingSince Time) bool {
+	staysAway := !p.heard() && missingSince < l.link.openedAt.Add(settleTime)
+	return staysAway && l.own.Media != protocol.MediaConnected && l.resumesGivenUpCall()
 }
 
 // overdue reports whether the grace of another seat is over, and only the recent return of this device keeps that seat.

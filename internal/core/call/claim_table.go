@@ -111,7 +111,7 @@ func (t *Claims) receiveClaim(now Time, e *Envelope) (forSender, forReceiver *Cl
 	user, g := e.To.Device.User, e.Claim.Group
 	key := keyOf(user, &g.Charter)
 	known, exists := t.all[key]
-	if known.closed && succeeds(g, known.Group) {
+	if known.closed && isLaterCall(g, known.Group) {
 		known = claimEntry{}
 	}
 	live := now < known.until
@@ -157,9 +157,9 @@ func (t *Claims) receiveClaim(now Time, e *Envelope) (forSender, forReceiver *Cl
 	return forSender, forReceiver
 }
 
-// succeeds reports whether a group has grown from a later invitation than another one with its charter. Its caller has
-// then used a key again.
-func succeeds(g, earlier *ticket.Group) bool {
+// isLaterCall reports whether a group has grown from a later invitation than another one with its charter. Its caller
+// has then used a key again.
+func isLaterCall(g, earlier *ticket.Group) bool {
 	isProvenCallOfTwo := !g.Open() && !g.Rebuilt && len(g.Members) > 0
 	return isProvenCallOfTwo && earlier.Serial != 0 && g.Serial > earlier.Serial
 }

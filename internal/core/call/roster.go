@@ -244,7 +244,7 @@ func (l *leg) endStay(s *Step, p *peer) {
 		l.depart(s.Now, p, ticket.Lost, nil)
 	}
 	// A leg that has just come knows the stay only from a ticket, and another home may have reported its end.
-	justCame := s.Now < l.link.reportedAt.Add(settleTime)
+	justCame := s.Now < l.link.openedAt.Add(settleTime)
 	outdated := seated && !p.heard() && justCame
 	if !outdated && l.otherLeftAt(s.Now, p) != 0 {
 		l.emitOtherLeft(s, p)

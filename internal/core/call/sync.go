@@ -2,7 +2,6 @@ package call
 
 import (
 	"github.com/ringfleet/ringfleet/internal/core/call/standing"
-	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -217,9 +216,6 @@ func (l *leg) receiveGone(s *Step, e *Envelope) {
 	case p == nil, number < p.version.Number:
 	case l.stage.over():
 		p.done = true
-	case !p.heard() && p.seatKept() && l.resumesGivenUpCall():
-		l.depart(s.Now, p, ticket.Lost, nil) // its grace is over, and its device may have learned of the end
-		l.changed()
 	case !p.heard(), !p.seatKept(), p.end != nil, p.Vacated != 0, sameLogin(number, p.version.Number):
 	case l.joinable() && new(p.describe(s.Now)).recent(s) && !l.overdue(s, p):
 		p.stopClock(s.Now)

@@ -251,7 +251,7 @@ func readEnds(ctx context.Context, tx *sql.Tx, events []*protocol.Event) (map[en
 		ids[i] = e.ID.String()
 	}
 	var args arguments
-	// A stay has no side, and its event tells only a member from the back end. So any side stands for a member.
+	// A stay has no side. So 0 stands for the back end, and invitation.Caller for any member.
 	query := fmt.Sprintf(`
 		SELECT invitation, caller, callee, '', '', 0,
 				call_reason, call_ended_by, call_time_limit, call_no_media, call_one_sided, call_backing,

@@ -334,3 +334,27 @@ func TestMembersWhoReturnLateLearnThatAnotherHasReturnedTooLate(t *testing.T) {
 		467s ben reconnects
 	`).wantEnds("dan", "HUNG_UP by peer after 169 s")
 }
+
+func TestAResumedCallDoesNotWaitAgainForAMemberWhoStaysAway(t *testing.T) {
+	t.Parallel()
+	script(t, `
+		nodes=3 latency=2ms media=unreported
+		  0s ann opens cat dan ben
+		  2s cat answers ann
+		  3s dan answers ann
+		  4s ben answers ann
+		 20s ann disconnects
+		 20s dan disconnects
+		 20s ben disconnects
+		 20s cat disconnects
+		132s ann reconnects
+		134s dan reconnects
+		134s ben reconnects
+		136s cat crashes
+		137s cat starts
+		143s cat joins
+		150s dan adds ann
+		152s ann answers dan
+		200s ann hangs-up
+	`).wantMemberLeft("cat", "18 s of 18 s")
+}

@@ -405,6 +405,10 @@ func TestAStayIsReportedIfItsUserIsAddedAgainAfterTheLossOfItsNode(t *testing.T)
 		107s ann declines cat
 		118s a dies
 		129s cat answers dan
+		156s dan disconnects
+		156s cat disconnects
+		157s dan reconnects
+		157s cat reconnects
 		158s dan adds ann
 		159s ann answers dan
 	`).wantMemberLeft("ann", "82 s of 82 s", "46 s of 46 s")

@@ -31,11 +31,13 @@ func (c *Chronicle) sent(kind, call string) (sent []Event) {
 	return sent
 }
 
-// comesOutranked reports whether a back end drops an event, because an earlier one has that id and at least that rank.
+// comesOutranked reports whether a back end drops an event, because it already has that id with at least that rank.
+// That includes an event that has only overtaken an older one with a higher rank.
 func (c *Chronicle) comesOutranked(e Event) bool {
 	return slices.ContainsFunc(c.Events, func(o Event) bool {
-		isEarlier := o.At < e.At || o.Made < e.Made
-		return o.ID == e.ID && isEarlier && o.Rank >= e.Rank
+		cameFirst := o.At < e.At && o.Rank >= e.Rank
+		wasOvertaken := o.Made < e.Made && o.Rank > e.Rank
+		return o.ID == e.ID && (cameFirst || wasOvertaken)
 	})
 }
 

@@ -231,8 +231,9 @@ func (c *Chronicle) countStays(legs []*Leg) int {
 }
 
 // hangUpWasLost reports whether an app has replaced the time of its hang-up with a node's estimate, and a node has then
-// failed before the given time. docs/races.md has this race.
+// stopped before the given time. docs/races.md has this race.
 func (c *Chronicle) hangUpWasLost(l *Leg, before Time) bool {
 	tookEstimate := l.HungUp < before && l.End.Talk < l.HungUp-l.From-atOnce
-	return tookEstimate && c.outages().touches(Span{l.HungUp, before})
+	stopsBetween := func(f *Fault) bool { return f.stopsNode() && Span{l.HungUp, before}.has(f.From) }
+	return tookEstimate && slices.ContainsFunc(c.Faults, stopsBetween)
 }
