@@ -358,3 +358,23 @@ func TestAResumedCallDoesNotWaitAgainForAMemberWhoStaysAway(t *testing.T) {
 		200s ann hangs-up
 	`).wantMemberLeft("cat", "18 s of 18 s")
 }
+
+func TestALateReturnThatProvesALongerTimeMayChangeTheReason(t *testing.T) {
+	t.Parallel()
+	script(t, `
+		nodes=3 latency=20ms devices=single no-media=15.2s
+		   0s ann opens ben cat dan
+		   2s ben answers ann
+		  10s cat joins
+		  31s cat falls-silent
+		  52s ann hangs-up
+		  58s ben reconnects
+		  59s cat reconnects
+		  64s dan hangs-up
+		 142s ben holds
+		 147s cat loses-media
+		 157s cat falls-silent
+		 171s ben resumes
+		1043s cat reconnects
+	`).wantCallEnded("LOST 146 s estimated")
+}

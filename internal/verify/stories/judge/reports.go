@@ -93,7 +93,9 @@ func (c *Chronicle) lastLegs(call string) []*Leg {
 
 // checkCallReason checks reason and ended_by of the call_ended that a back end keeps.
 func (t *trial) checkCallReason(s subject, e Event) {
-	if e.Reason != HungUp { // a later hang-up of an absent device has a higher rank, but a later loss has not
+	// A later hang-up of an absent device has a higher rank. A later loss has one only if it proves a longer time.
+	isShorter := func(o Event) bool { return o.Reason == HungUp && o.TalkMs < e.TalkMs }
+	if e.Reason != HungUp && !slices.ContainsFunc(t.sent("call_ended", s.call), isShorter) {
 		e.At = min(e.At, t.seenOverAt(s.call))
 	}
 	last := t.lastLegs(s.call)
