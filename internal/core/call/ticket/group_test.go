@@ -49,3 +49,11 @@ func TestTheLargestGroupFitsIntoATicket(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 }
+
+// The directory prepares an invitation from a claim, and a claim has no details.
+func TestAnInvitationHasTheSerialOfAGroupWithoutDetails(t *testing.T) {
+	g := &ticket.Group{Charter: ticket.Charter{Caller: "ann", Serial: 42}, Members: []ticket.Member{{User: "ann"}}}
+	if got := ticket.ParseGroup(g.Addition("ben").Seats); got.Serial != g.Serial || got.Detailed {
+		t.Errorf("got %+v", got)
+	}
+}
