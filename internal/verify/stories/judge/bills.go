@@ -16,6 +16,10 @@ func (c *Chronicle) BillsOf(user, call string) []Bill {
 func (t *trial) checkBills(legs []*Leg) {
 	user, call := legs[0].user(), legs[0].Call
 	s, bills := aboutLeg(Billed, legs[0]), t.BillsOf(user, call)
+	if t.mergedWithNamesake(call) {
+		t.leaveOpen(s, "a modified host has soon used the name of an open call again")
+		return
+	}
 	t.expect(s, len(bills) <= len(legs), "%s has %d bills for %d times in the call", user, len(bills), len(legs))
 	// Old tickets can prove the time up to a crash, and so make the record exact that was an estimate.
 	mayBeShown := t.Lies && t.outages().touches(t.spanOf(call).extended(callGrace))
@@ -28,10 +32,31 @@ func (t *trial) checkBills(legs []*Leg) {
 	together := t.together(legs)
 	right := together.recorded()
 	if t.Lies {
+		// An app that has crashed can claim to have come back, and so lengthen its own bill.
+		if slices.ContainsFunc(legs, func(l *Leg) bool { return l.App.Crashed < t.spanOf(call).To }) {
+			right.Most = max(right.Most, t.spanOf(call).To-legs[0].From)
+		}
 		right.Most += ReplayTime
 	}
 	t.expect(s, right.errorOf(sum) <= max(bound, atOnce),
 		"%s's %d bills have %v, not %v", user, len(bills), round(sum), right)
+}
+
+// mergedWithNamesake reports whether the nodes have taken two open calls of a modified host for one, which then has
+// one call_ended. docs/races.md has this race.
+func (c *Chronicle) mergedWithNamesake(call string) bool {
+	const openingTime = 4 * time.Minute
+	if !c.Lies || !slices.ContainsFunc(c.Rings, func(r *Ring) bool { return r.Open }) {
+		return false
+	}
+	return slices.ContainsFunc(c.Calls(), func(other string) bool {
+		apart := (c.spanOf(other).From - c.spanOf(call).From).Abs()
+		ids := map[string]bool{}
+		for _, e := range append(c.sent("call_ended", call), c.sent("call_ended", other)...) {
+			ids[e.ID] = true
+		}
+		return other != call && apart <= openingTime && len(ids) == 1
+	})
 }
 
 func (s Span) extended(by time.Duration) Span { return Span{s.From, s.To + by} }
