@@ -182,7 +182,8 @@ func (p *Places) take(ctx context.Context, q *invitation.Question, d *invitation
 }
 
 // interruptedCall returns the call that a new call would replace, or zero. That is a call between the same two users,
-// of which a device is disconnected. An app that has crashed has forgotten such a call, and its user calls back.
+// of which a device is disconnected. An app that has crashed has forgotten such a call, and its user calls back. Or the
+// device that is left in the call dials again.
 func (p *Places) interruptedCall(ctx context.Context, q *invitation.Question) (id invitation.ID) {
 	if q.Call != nil || q.Group != "" {
 		return id
@@ -192,8 +193,8 @@ func (p *Places) interruptedCall(ctx context.Context, q *invitation.Question) (i
 	list, _ := p.config.Nodes.Calls(ctx, q.Callee) // without an answer the call needs its own place
 	for _, c := range list.GetCalls() {
 		peer, connected := onlyPeer(c)
-		interrupted := !connected || !c.GetConnected()
-		if peer == q.Caller && interrupted {
+		redials := !c.GetConnected() && c.GetPeerDevice() == string(q.Device)
+		if peer == q.Caller && (!connected || redials) {
 			id, _ = invitation.ParseID(c.GetInvitationId()) // the id of a call is well-formed
 			return id
 		}

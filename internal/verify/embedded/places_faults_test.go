@@ -108,6 +108,11 @@ func TestACallBackAfterACrashSharesItsPlace(t *testing.T) {
 					}
 					line.cut()
 					pass(3 * time.Second)
+					tablet := o.login("a", bob.User(), "tablet")
+					if _, err := tablet.Call(t.Context(), "ann", client.CallOptions{}); !isPlacesTaken(err) {
+						t.Fatalf("the call of a device that was not in the call: %v", err)
+					}
+					must(t, tablet.Logout(t.Context()))
 					from, to := o.login("a", "ann", device), bob
 					if !crashedCalls {
 						from, to = to, from
