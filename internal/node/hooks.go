@@ -83,6 +83,13 @@ func (l placeLookups) Calls(ctx context.Context, user invitation.User) (*apipb.L
 	return l.node.users.Calls(ctx, user)
 }
 
+// HangUp implements places.Nodes.
+func (l placeLookups) HangUp(ctx context.Context, user invitation.User, id invitation.ID) error {
+	request := &apipb.HangUpRequest{User: string(user), InvitationId: id.String()}
+	_, err := l.node.remote.Follow(ctx, invitation.ShardOf(user), rpc.HangUp, request)
+	return err
+}
+
 // Progress implements places.Nodes.
 func (l placeLookups) Progress(ctx context.Context, id invitation.ID, reused bool) (places.Progress, error) {
 	n := l.node

@@ -29,7 +29,7 @@ const (
 	// lookupTimeout bounds all lookups of one call. The nodes need over a second to tell that an invitation does not
 	// exist.
 	lookupTimeout = 2 * time.Second
-	// callBackTimeout is the part of that time for the lookup of the callee's calls.
+	// callBackTimeout bounds the lookup of the callee's calls, and the hang-up of one of them.
 	callBackTimeout = 500 * time.Millisecond
 	// countTimeout is how long a call in progress waits for the store.
 	countTimeout = 500 * time.Millisecond
@@ -37,10 +37,12 @@ const (
 
 var errStoreIsDown = errors.New("the store is down")
 
-// Nodes looks up what the nodes have in memory.
+// Nodes reaches the calls that the nodes have in memory.
 type Nodes interface {
 	// Calls returns the calls of a user.
 	Calls(ctx context.Context, user invitation.User) (*apipb.ListUserCallsResponse, error)
+	// HangUp ends a call of a user.
+	HangUp(ctx context.Context, user invitation.User, id invitation.ID) error
 	// Progress returns how far an invitation has come. If reused is set, it looks past the outcome of an earlier
 	// invitation with the same id. The error has the code NotFound if no node has the invitation.
 	Progress(ctx context.Context, id invitation.ID, reused bool) (Progress, error)
@@ -157,9 +159,10 @@ func (p *Places) take(ctx context.Context, q *invitation.Question, d *invitation
 	lookups, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 	if request.Replaces = p.interruptedCall(lookups, q); !request.Replaces.IsZero() {
-		if ok, _, err := p.config.Store.TakePlace(ctx, request); ok || err != nil {
+		if ok, err := p.takeOver(ctx, request); ok || err != nil {
 			return ok, err
 		}
+		request.Replaces = invitation.ID{}
 	}
 	for waited := false; !ok && err == nil; ok, unknown, err = p.config.Store.TakePlace(ctx, request) {
 		switch over := p.findOver(lookups, unknown); {
@@ -179,6 +182,21 @@ func (p *Places) take(ctx context.Context, q *invitation.Question, d *invitation
 		}
 	}
 	return ok, err
+}
+
+// takeOver gives a call the place of the call that it replaces, and ends that call. Otherwise both calls could go on,
+// because the disconnected device may return.
+func (p *Places) takeOver(ctx context.Context, request sqlstore.PlaceRequest) (bool, error) {
+	ok, _, err := p.config.Store.TakePlace(ctx, request)
+	if !ok || err != nil {
+		return false, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, callBackTimeout)
+	defer cancel()
+	if err := p.config.Nodes.HangUp(ctx, request.Question.Callee, request.Replaces); err != nil {
+		p.config.Logger.Warn("an interrupted call may go on in the place of its call back", "error", err)
+	}
+	return true, nil
 }
 
 // interruptedCall returns the call that a new call would replace, or zero. That is a call between the same two users,

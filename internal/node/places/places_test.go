@@ -23,6 +23,11 @@ func (frozen) Calls(ctx context.Context, _ invitation.User) (*apipb.ListUserCall
 	return nil, ctx.Err()
 }
 
+func (frozen) HangUp(ctx context.Context, _ invitation.User, _ invitation.ID) error {
+	<-ctx.Done()
+	return ctx.Err()
+}
+
 func (frozen) Progress(ctx context.Context, _ invitation.ID, _ bool) (places.Progress, error) {
 	<-ctx.Done()
 	return places.Progress{}, ctx.Err()

@@ -129,7 +129,7 @@ var (
 type PlaceRequest struct {
 	Question *invitation.Question
 	Decision *invitation.Decision
-	// Replaces is a call whose place the new call may share, or zero.
+	// Replaces is a call whose place the new call may take over, or zero.
 	Replaces invitation.ID
 	// Running names the processes of Cluster that may have calls, as in [Drafts.AllSeen].
 	Cluster string

@@ -137,6 +137,28 @@ func TestACallBackAfterACrashSharesItsPlace(t *testing.T) {
 	}
 }
 
+// Ann's phone has only lost its connection, and neither device of the second call is in the first call.
+func TestACallBackEndsTheInterruptedCall(t *testing.T) {
+	withPlaces(t, 1, ringfleet.Config{}, func(t *testing.T, o *office) {
+		line := &breakableLine{dial: o.NetDial}
+		ann := o.loginWith(&client.WebSocket{URLs: []string{"ws://localhost"}, NetDial: line.NetDial}, "ann", "phone")
+		bob := o.user()
+		_, err := ann.Call(t.Context(), bob.User(), client.CallOptions{})
+		must(t, err)
+		first := o.answer()
+		line.cut()
+		pass(3 * time.Second)
+		_, err = o.login("a", "ann", "tablet").Call(t.Context(), bob.User(), client.CallOptions{})
+		must(t, err)
+		pass(time.Second)
+		if state := first.State(); state != client.CallEnded {
+			t.Errorf("the first call is %v while the second one rings", state)
+		}
+		o.answer()
+		o.wantFree("during the second call", 0)
+	})
+}
+
 // Both users log in again for each call, so that no device remembers the id.
 func TestPlacesOfCallsWithOneKey(t *testing.T) {
 	for name, c := range map[string]struct {
