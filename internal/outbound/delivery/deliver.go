@@ -87,6 +87,9 @@ func (n *sender) succeed(d *delivery, now time.Time) {
 	}
 	n.health.succeeded(now)
 	n.pace.answered(d)
+	if d.wakes { // the receiver may have room for the next order, too
+		n.wakeAt = now
+	}
 	n.merging.succeeded(&n.health, d, n.pace.isActive(now), now)
 	n.counts.delivered += uint64(len(d.batch))
 	if d.queue == n.queue {

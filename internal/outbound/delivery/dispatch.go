@@ -21,6 +21,7 @@ type delivery struct {
 	events []outgoing
 
 	isNew   bool // it has new events, or orders to wake a phone
+	wakes   bool // it has such an order
 	isAgain bool // its events have failed alone before, or are merged
 	// isBlameless means that a failure counts against none of the events, because the receiver may be down.
 	isBlameless bool
@@ -81,7 +82,7 @@ func (n *sender) run(ctx context.Context) {
 func (n *sender) start(d *delivery, now time.Time) {
 	d.events = outgoingOf(d.batch, now)
 	d.startedAt, d.answers = now, n.health.answers
-	n.startedAt = now
+	n.wakeAt = n.health.after(now, urgentProbeGap)
 	if !d.isOutOfTurn {
 		n.pace.started(d, now)
 	}
@@ -139,7 +140,7 @@ func (n *sender) hasFullList() bool {
 
 // nextWake returns a delivery with orders to wake a phone, which do not wait for the end of a long pause.
 func (n *sender) nextWake(now time.Time) *delivery {
-	if n.queue.lines[lineUrgent].length == 0 || now.Before(n.nextWakeAt()) {
+	if n.queue.lines[lineUrgent].length == 0 || now.Before(n.wakeAt) {
 		return nil
 	}
 	d := n.nextNew(now)
@@ -147,10 +148,6 @@ func (n *sender) nextWake(now time.Time) *delivery {
 		d.isOutOfTurn, d.followsRefusal = true, n.pace.pause > 0
 	}
 	return d
-}
-
-func (n *sender) nextWakeAt() time.Time {
-	return n.health.after(n.startedAt, urgentProbeGap)
 }
 
 func (n *sender) nextNew(now time.Time) *delivery {
@@ -162,6 +159,7 @@ func (n *sender) nextNew(now time.Time) *delivery {
 	if !isFull && now.Before(n.fullBatchesUntil) {
 		return nil
 	}
+	wakes := q.lines[lineUrgent].length > 0
 	batch := q.take(pick{lines: []lineName{lineUrgent, lineNew}, limit: n.config.Batch}, now)
 	if len(batch) == 0 {
 		return nil
@@ -169,7 +167,7 @@ func (n *sender) nextNew(now time.Time) *delivery {
 	if len(batch) < n.config.Batch {
 		n.fullBatchesUntil = now.Add(batchInterval)
 	}
-	return &delivery{queue: q, batch: batch, isNew: true}
+	return &delivery{queue: q, batch: batch, isNew: true, wakes: wakes}
 }
 
 func (n *sender) nextNewProbe(now time.Time) *delivery {
@@ -179,7 +177,8 @@ func (n *sender) nextNewProbe(now time.Time) *delivery {
 		}
 		if batch := n.queue.take(pick{lines: []lineName{lineName(name)}, limit: 1, newest: true}, now); len(batch) > 0 {
 			n.health.probed(lineName(name), now)
-			return &delivery{queue: n.queue, batch: batch, isNew: true, isBlameless: true}
+			wakes := lineName(name) == lineUrgent
+			return &delivery{queue: n.queue, batch: batch, isNew: true, wakes: wakes, isBlameless: true}
 		}
 	}
 	return nil
@@ -284,7 +283,7 @@ func (n *sender) next(now time.Time) (at time.Time) {
 		}
 	}
 	if h := &n.health; n.queue.count+n.page.queue.count > 0 && !h.disabled {
-		consider(h.retryAfter, h.urgentProbeAt, h.newProbeAt, h.waitingProbeAt, n.pace.nextAt, n.nextWakeAt())
+		consider(h.retryAfter, h.urgentProbeAt, h.newProbeAt, h.waitingProbeAt, n.pace.nextAt, n.wakeAt)
 		consider(n.fullBatchesUntil, n.queue.nextRetry(), n.page.queue.nextRetry())
 	}
 	consider(n.queue.nextExpiry())

@@ -51,7 +51,7 @@ type sender struct {
 	last             turns
 	failing          bool      // the last delivery from the queue has failed
 	fullBatchesUntil time.Time // before this time only full batches of new events are delivered
-	startedAt        time.Time // of the last delivery
+	wakeAt           time.Time // from then on an order to wake a phone need not wait for the pace
 	newAt            time.Time // when the last delivery of new events has started
 	// Before refusesEventsTill, a refusal in the search for bad events counts as a failure without a check.
 	refusesEventsTill time.Time

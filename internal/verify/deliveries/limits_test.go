@@ -174,3 +174,27 @@ func TestAReceiverThatTakesOnlyBills(t *testing.T) {
 		w.wantAllWithin(newBound)
 	})
 }
+
+// The node has learned a gap of a second, which the receiver no longer needs.
+func TestOrdersToWakePhonesDoNotWaitForEachOther(t *testing.T) {
+	t.Parallel()
+	inBubble(t, 1, 1, 5*time.Millisecond, func(w *world) {
+		node := w.nodes()[0]
+		w.receiver.set(func() { w.receiver.limiter = limiter{Kind: nginx, PerSecond: 1} })
+		for range 30 {
+			w.emit(node, accepts, callEnded)
+		}
+		time.Sleep(20 * time.Second)
+		w.receiver.set(func() { w.receiver.limiter = limiter{} })
+		waiting := len(w.emitted)
+		for range 5 {
+			w.emit(node, accepts, invitation.EventCalleeOffline)
+		}
+		time.Sleep(wakeBound)
+		for i, e := range w.emitted[waiting:] {
+			if _, arrived := w.receiver.arrivalOf(e.id); !arrived {
+				t.Errorf("order %d has not arrived within %v", i, wakeBound)
+			}
+		}
+	})
+}
