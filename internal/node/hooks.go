@@ -66,7 +66,7 @@ func (n *Node) newPlaces() *places.Places {
 	c := &n.config
 	config := places.Config{
 		Nodes: placeLookups{n}, AllowUndecided: c.Gateway.AllowUndecided, WallClock: c.WallClock, Logger: c.Logger,
-		Cluster: c.HistoryOwner, Running: savingMembers{n}.Running,
+		Cluster: c.HistoryOwner, Running: savingMembers{n}.Running, Life: n.running,
 		StoreIsDown: func() bool { return n.storage.Status().Error != "" },
 	}
 	if n.storage.KeepsHistory() {

@@ -19,7 +19,6 @@ import (
 	"github.com/ringfleet/ringfleet/internal/sys/fair"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
-	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
 
 const (
@@ -29,8 +28,6 @@ const (
 	// lookupTimeout bounds all lookups of one call. The nodes need over a second to tell that an invitation does not
 	// exist.
 	lookupTimeout = 2 * time.Second
-	// callBackTimeout bounds the lookup of the callee's calls, and the hang-up of one of them.
-	callBackTimeout = 500 * time.Millisecond
 	// countTimeout is how long a call in progress waits for the store.
 	countTimeout = 500 * time.Millisecond
 )
@@ -64,6 +61,7 @@ type Config struct {
 	AllowUndecided bool            // a call rings without a place while the store is down
 	WallClock      func() time.Time
 	Logger         *slog.Logger
+	Life           context.Context //nolint:containedctx // is done when the node has stopped
 }
 
 // Places gives places to the calls that the hook has allowed.
@@ -159,7 +157,10 @@ func (p *Places) take(ctx context.Context, q *invitation.Question, d *invitation
 	lookups, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 	if request.Replaces = p.interruptedCall(lookups, q); !request.Replaces.IsZero() {
-		if ok, err := p.takeOver(ctx, request); ok || err != nil {
+		if ok, _, err = p.config.Store.TakePlace(ctx, request); ok {
+			go p.endWhenAccepted(q.ID, q.Callee, request.Replaces)
+		}
+		if ok || err != nil {
 			return ok, err
 		}
 		request.Replaces = invitation.ID{}
@@ -182,59 +183,6 @@ func (p *Places) take(ctx context.Context, q *invitation.Question, d *invitation
 		}
 	}
 	return ok, err
-}
-
-// takeOver gives a call the place of the call that it replaces, and ends that call. Otherwise both calls could go on,
-// because the disconnected device may return.
-func (p *Places) takeOver(ctx context.Context, request sqlstore.PlaceRequest) (bool, error) {
-	ok, _, err := p.config.Store.TakePlace(ctx, request)
-	if !ok || err != nil {
-		return false, err
-	}
-	ctx, cancel := context.WithTimeout(ctx, callBackTimeout)
-	defer cancel()
-	if err := p.config.Nodes.HangUp(ctx, request.Question.Callee, request.Replaces); err != nil {
-		p.config.Logger.Warn("an interrupted call may go on in the place of its call back", "error", err)
-	}
-	return true, nil
-}
-
-// interruptedCall returns the call that a new call would replace, or zero. That is a call between the same two users,
-// of which a device is disconnected. An app that has crashed has forgotten such a call, and its user calls back. Or the
-// device that is left in the call dials again.
-func (p *Places) interruptedCall(ctx context.Context, q *invitation.Question) (id invitation.ID) {
-	if q.Call != nil || q.Group != "" {
-		return id
-	}
-	ctx, cancel := context.WithTimeout(ctx, callBackTimeout)
-	defer cancel()
-	list, _ := p.config.Nodes.Calls(ctx, q.Callee) // without an answer the call needs its own place
-	for _, c := range list.GetCalls() {
-		peer, connected := onlyPeer(c)
-		redials := !c.GetConnected() && c.GetPeerDevice() == string(q.Device)
-		if peer == q.Caller && (!connected || redials) {
-			id, _ = invitation.ParseID(c.GetInvitationId()) // the id of a call is well-formed
-			return id
-		}
-	}
-	return id
-}
-
-// onlyPeer returns the other user of a call, or "" if there are several.
-func onlyPeer(c *apipb.Call) (peer invitation.User, connected bool) {
-	if c.GetRoster() == nil {
-		return invitation.User(c.GetPeer()), c.GetPeerConnected() || c.GetPeerUnsupported()
-	}
-	for _, m := range c.GetRoster().GetMembers() {
-		if m.GetState() == clientpb.MemberState_MEMBER_STATE_LEFT {
-			continue
-		}
-		if peer != "" {
-			return "", false
-		}
-		peer, connected = invitation.User(m.GetUser()), m.GetState() != clientpb.MemberState_MEMBER_STATE_RECONNECTING
-	}
-	return peer, connected
 }
 
 // findOver returns the invitations that need their places no longer.

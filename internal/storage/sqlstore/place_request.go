@@ -102,7 +102,9 @@ func (r placeRequest) find(ctx context.Context) (place string, claim placeClaim,
 			r.key, at(r.now.Add(-groupTime)), at(r.now.Add(groupTime)))
 	case !r.Replaces.IsZero():
 		place = q.ID.String()
-		row = r.db.QueryRowContext(ctx, ofCall, r.key, r.Replaces.String())
+		row = r.db.QueryRowContext(ctx, `SELECT place FROM ringfleet_places AS replaced
+			WHERE key_hash = $1 AND (invitation = $2 OR place = $2) AND NOT `+hasCallBack+` LIMIT 1`,
+			r.key, r.Replaces.String())
 	default:
 		return q.ID.String(), needsPlace, nil
 	}

@@ -94,6 +94,10 @@ var (
 			" AND o.ordered_at > h.ended_at AND NOT "+
 			exists("ringfleet_history AS g", "g.call_hash <> '' AND g.call_hash = ringfleet_places.subject")))
 
+	// hasCallBack is the condition that a later call has taken over the place of the row "replaced", and has not failed.
+	hasCallBack = exists("ringfleet_places", `key_hash = replaced.key_hash AND invitation = replaced.place
+		AND invitation <> $2 AND expires_at - hold_ms > replaced.expires_at - replaced.hold_ms AND NOT `+wasUnanswered)
+
 	// holdTime is how long an answered call keeps its place without a draft. If an earlier call with the same id has an
 	// end, the apps use calls, so the draft alone shows whether the call goes on.
 	holdTime = "CASE WHEN " + placeHasAnyEnd + " THEN 0 ELSE ringfleet_places.hold_ms END"

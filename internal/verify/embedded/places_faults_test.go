@@ -137,25 +137,52 @@ func TestACallBackAfterACrashSharesItsPlace(t *testing.T) {
 	}
 }
 
-// Ann's phone has only lost its connection, and neither device of the second call is in the first call.
-func TestACallBackEndsTheInterruptedCall(t *testing.T) {
+// interruptCall begins a call from ann's phone to bob, who has call waiting, and cuts the phone's connection. It returns
+// bob's side of the call.
+func (o *office) interruptCall() *client.Call {
+	line := &breakableLine{dial: o.NetDial}
+	ann := o.loginWith(&client.WebSocket{URLs: []string{"ws://localhost"}, NetDial: line.NetDial}, "ann", "phone")
+	testnode.Dial(o.t, &client.WebSocket{URLs: []string{"ws://localhost"}, NetDial: o.NetDial}, client.Options{
+		User: "bob", Groups: true, CallWaiting: true, OnCall: func(c *client.Call) { o.rings <- c },
+	})
+	_, err := ann.Call(o.t.Context(), "bob", client.CallOptions{})
+	must(o.t, err)
+	first := o.answer()
+	line.cut()
+	pass(3 * time.Second)
+	return first
+}
+
+func TestOnlyAnAnsweredCallBackEndsTheInterruptedCall(t *testing.T) {
 	withPlaces(t, 1, ringfleet.Config{}, func(t *testing.T, o *office) {
-		line := &breakableLine{dial: o.NetDial}
-		ann := o.loginWith(&client.WebSocket{URLs: []string{"ws://localhost"}, NetDial: line.NetDial}, "ann", "phone")
-		bob := o.user()
-		_, err := ann.Call(t.Context(), bob.User(), client.CallOptions{})
+		first, tablet := o.interruptCall(), o.login("a", "ann", "tablet")
+		canceled, err := tablet.Call(t.Context(), "bob", client.CallOptions{})
 		must(t, err)
-		first := o.answer()
-		line.cut()
-		pass(3 * time.Second)
-		_, err = o.login("a", "ann", "tablet").Call(t.Context(), bob.User(), client.CallOptions{})
+		<-o.rings
+		canceled.HangUp("")
+		pass(5 * time.Second)
+		if state := first.State(); state != client.CallActive {
+			t.Errorf("the first call is %v after a call back that nobody has answered", state)
+		}
+		_, err = tablet.Call(t.Context(), "bob", client.CallOptions{})
 		must(t, err)
+		o.answer()
 		pass(time.Second)
 		if state := first.State(); state != client.CallEnded {
-			t.Errorf("the first call is %v while the second one rings", state)
+			t.Errorf("the first call is %v during the call back", state)
 		}
-		o.answer()
-		o.wantFree("during the second call", 0)
+		o.wantFree("during the call back", 0)
+	})
+}
+
+func TestAnInterruptedCallHasOnlyOneCallBack(t *testing.T) {
+	withPlaces(t, 1, ringfleet.Config{}, func(t *testing.T, o *office) {
+		o.interruptCall()
+		_, err := o.login("a", "ann", "tablet").Call(t.Context(), "bob", client.CallOptions{})
+		must(t, err)
+		if _, err := o.login("a", "ann", "laptop").Call(t.Context(), "bob", client.CallOptions{}); !isPlacesTaken(err) {
+			t.Errorf("the second call back: %v", err)
+		}
 	})
 }
 

@@ -80,6 +80,8 @@ func (a *app) oldLeg(s Step) *protocol.Leg {
 	if content.Group == nil {
 		leg.Group = nil
 	}
+	shown := judge.OldTicket{User: a.person.user, At: a.world.now()}
+	a.world.chronicle.OldTickets = append(a.world.chronicle.OldTickets, shown)
 	a.trace("shows a ticket of %v for %s", content.Talk, leg.ID)
 	return &leg
 }

@@ -7,6 +7,17 @@ import (
 
 // This file checks what a back end has that follows the manual's recipe for bills.
 
+// OldTicket says when a modified app has shown an old ticket.
+type OldTicket struct {
+	User string
+	At   Time
+}
+
+// showsOldTicket reports whether a user's app has shown an old ticket after a time.
+func (c *Chronicle) showsOldTicket(user string, after Time) bool {
+	return slices.ContainsFunc(c.OldTickets, func(o OldTicket) bool { return o.User == user && o.At > after })
+}
+
 // BillsOf returns the bills that the back end has kept for a user in a call.
 func (c *Chronicle) BillsOf(user, call string) []Bill {
 	return slices.DeleteFunc(slices.Clone(c.Bills), func(b Bill) bool { return b.User != user || b.Call != call })
@@ -32,21 +43,23 @@ func (t *trial) checkBills(legs []*Leg) {
 	together := t.together(legs)
 	right := together.recorded()
 	if t.Lies {
-		// An app that has crashed can claim to have come back, and so lengthen its own bill.
-		if slices.ContainsFunc(legs, func(l *Leg) bool { return l.App.Crashed < t.spanOf(call).To }) {
-			right.Most = max(right.Most, t.spanOf(call).To-legs[0].From)
-		}
 		right.Most += ReplayTime
+	}
+	claimsReturn := func(l *Leg) bool { return l.App.Crashed < t.spanOf(call).To && t.showsOldTicket(user, l.App.Crashed) }
+	if sum > right.Most+bound && slices.ContainsFunc(legs, claimsReturn) {
+		t.widenIf(s, true, "a modified app has lengthened its own bill")
+		right.Most = t.spanOf(call).To - legs[0].From + ReplayTime
 	}
 	t.expect(s, right.errorOf(sum) <= max(bound, atOnce),
 		"%s's %d bills have %v, not %v", user, len(bills), round(sum), right)
 }
 
 // mergedWithNamesake reports whether the nodes have taken two open calls of a modified host for one, which then has
-// one call_ended. docs/races.md has this race.
+// one call_ended, and a guest's bills of both. docs/races.md has this race.
 func (c *Chronicle) mergedWithNamesake(call string) bool {
 	const openingTime = 4 * time.Minute
-	if !c.Lies || !slices.ContainsFunc(c.Rings, func(r *Ring) bool { return r.Open }) {
+	hostLies := func(r *Ring) bool { return r.Open && c.showsOldTicket(r.Caller, 0) }
+	if !slices.ContainsFunc(c.Rings, hostLies) {
 		return false
 	}
 	return slices.ContainsFunc(c.Calls(), func(other string) bool {
@@ -55,7 +68,9 @@ func (c *Chronicle) mergedWithNamesake(call string) bool {
 		for _, e := range append(c.sent("call_ended", call), c.sent("call_ended", other)...) {
 			ids[e.ID] = true
 		}
-		return other != call && apart <= openingTime && len(ids) == 1
+		billsBoth := func(l *Leg) bool { return len(c.BillsOf(l.user(), l.Call)) > len(c.legsOf(l.user(), l.Call)) }
+		hasStrayBill := slices.ContainsFunc(append(c.legsIn(call), c.legsIn(other)...), billsBoth)
+		return other != call && apart <= openingTime && len(ids) == 1 && hasStrayBill
 	})
 }
 
