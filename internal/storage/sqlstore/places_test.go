@@ -72,6 +72,22 @@ func testPlacesOfCalls(t *testing.T, d database) {
 	same(t, "after the number was lowered", takesPlace(t, s, ring("fourth"), 1, after(0)), false)
 }
 
+func testPlacesOfCallBacks(t *testing.T, d database) {
+	s := d.open(t)
+	callsBack := func(name, replaced string, second int) bool {
+		request := asking(ring(name), acme(1), after(second))
+		request.Replaces = ring(replaced).ID
+		ok, _, err := s.TakePlace(t.Context(), request)
+		must(t, err)
+		return ok
+	}
+	same(t, "the first call", takesPlace(t, s, ring("first"), 1, after(0)), true)
+	same(t, "its call back", callsBack("back", "first", 1), true)
+	same(t, "a repeated question", callsBack("back", "first", 2), true)
+	same(t, "a second call back", callsBack("again", "first", 3), false)
+	same(t, "the call back of the call back", callsBack("later", "back", 4), true)
+}
+
 func testPlacesAreFreed(t *testing.T, d database) {
 	s := d.open(t)
 	accepted := func(name string) *protocol.Event { return ended(name, "alice", "bob", invitation.Accepted, 0) }

@@ -111,6 +111,7 @@ var tests = []struct {
 	{"DraftsOfRecordedEnds", testDraftsOfRecordedEnds},
 	{"ErasedAndExpiredDrafts", testErasedAndExpiredDrafts},
 	{"PlacesOfCalls", testPlacesOfCalls},
+	{"PlacesOfCallBacks", testPlacesOfCallBacks},
 	{"PlacesAreFreed", testPlacesAreFreed},
 	{"UnknownPlaces", testUnknownPlaces},
 	{"ConcurrentPlaces", testConcurrentPlaces},
