@@ -59,10 +59,13 @@ func placeHasStayEnd(condition string) string {
 		AND `+condition)
 }
 
-// hasDraft returns the condition that a row's call has a draft. If the id has an end already, a closed draft does not
-// count. That draft may be from an earlier call, and the record of the id never shows the end of a later call.
+// hasDraft returns the condition that a row's call has a draft. If the id has an end already, a draft counts only if it
+// is open, and if its process has saved since the row's question. Any other draft may be from before that end, and the
+// record of the id never shows the end of a later call.
 func hasDraft(subject string) string {
-	return exists("ringfleet_drafts AS d", "d.subject = "+subject+" AND (d.closed_at = 0 OR NOT "+placeHasAnyEnd+")")
+	isRenewed := exists("ringfleet_runs AS r", "r.cluster_name = d.cluster_name AND r.run = d.run AND r.seen_at >= "+askedAt)
+	isCurrent := "d.closed_at = 0 AND (d.taken_at >= " + askedAt + " OR " + isRenewed + ")"
+	return exists("ringfleet_drafts AS d", "d.subject = "+subject+" AND ("+isCurrent+" OR NOT "+placeHasAnyEnd+")")
 }
 
 var (
@@ -74,7 +77,11 @@ var (
 	isOwnAnswer   = isOwnOutcome + " AND " + isAccepted
 	wasUnanswered = placeHasRecord(isOwnOutcome + " AND NOT " + isAccepted)
 
-	placeHasOwnEnd = placeHasRecord("h.call_ended_at >= " + askedAt + " OR " + placeHasStayEnd("s.ended_at >= "+askedAt))
+	// followsAnswer is a condition on the end s of a group. A group can go on after an end that has crossed a guest's accept.
+	followsAnswer = "(NOT " + isAccepted + " OR s.ended_at >= h.ended_at)"
+
+	placeHasOwnEnd = placeHasRecord("h.call_ended_at >= " + askedAt + " OR " +
+		placeHasStayEnd("s.ended_at >= "+askedAt+" AND "+followsAnswer))
 	placeHasAnyEnd = placeHasRecord("h.call_ended_at <> 0 OR " + placeHasStayEnd("TRUE") + " OR " + endedAsCallOfTwo)
 
 	// endedAsCallOfTwo is the condition that the record h adds a user to a call that has ended as a call of two.

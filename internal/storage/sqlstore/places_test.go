@@ -133,6 +133,17 @@ func testPlacesAreFreed(t *testing.T, d database) {
 			must(t, process(s, "a.1").Close(t.Context(), []saved.DraftKey{draft}))
 			add(t, s, accepted("recovered"), end, inGroup(accepted(n), "recovered"))
 		}},
+		{name: "added to an ended call that a killed node had saved", at: 61, free: true, happens: func(n string) {
+			end := callEnded(accepted("killed"), -4, false)
+			add(t, s, accepted("killed"), end, inGroup(accepted(n), "killed"))
+			d := saved.Draft{Key: saved.DraftKey{Subject: saved.SubjectOf(end)}, Event: end, Taken: after(-10)}
+			must(t, process(s, "killed.1").Put(t.Context(), []saved.Draft{d}))
+		}},
+		{name: "added to a group that goes on after an early end", at: 600, happens: func(n string) {
+			early := inGroup(callEnded(accepted("crossed"), -1, false), "crossed")
+			add(t, s, inGroup(accepted(n), "crossed"), early)
+			putDraft(early)
+		}},
 	} {
 		one := &invitation.Decision{MaxTalk: c.maxTalk, Places: invitation.Places{Key: c.name, Max: 1}}
 		_, _, err := s.TakePlace(t.Context(), asking(ring(c.name), one, after(-3)))
