@@ -63,7 +63,8 @@ func placeHasStayEnd(condition string) string {
 // is open, and if its process has saved since the row's question. Any other draft may be from before that end, and the
 // record of the id never shows the end of a later call.
 func hasDraft(subject string) string {
-	isRenewed := exists("ringfleet_runs AS r", "r.cluster_name = d.cluster_name AND r.run = d.run AND r.seen_at >= "+askedAt)
+	isRenewed := exists("ringfleet_runs AS r",
+		"r.cluster_name = d.cluster_name AND r.run = d.run AND r.seen_at >= "+askedAt)
 	isCurrent := "d.closed_at = 0 AND (d.taken_at >= " + askedAt + " OR " + isRenewed + ")"
 	return exists("ringfleet_drafts AS d", "d.subject = "+subject+" AND ("+isCurrent+" OR NOT "+placeHasAnyEnd+")")
 }
