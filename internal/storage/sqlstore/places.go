@@ -79,7 +79,8 @@ var (
 	wasUnanswered = placeHasRecord(isOwnOutcome + " AND NOT " + isAccepted)
 
 	// followsAnswer is a condition on the end s of a group. A group can go on after an end that has crossed a guest's accept.
-	followsAnswer = "(NOT " + isAccepted + " OR s.ended_at >= h.ended_at)"
+	// The time of that accept is not h.ended_at, because a node can report the outcome again after a crash.
+	followsAnswer = "(NOT " + isAccepted + " OR s.ended_at >= h.sent_at + h.ring_ms)"
 
 	placeHasOwnEnd = placeHasRecord("h.call_ended_at >= " + askedAt + " OR " +
 		placeHasStayEnd("s.ended_at >= "+askedAt+" AND "+followsAnswer))

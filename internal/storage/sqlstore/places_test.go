@@ -141,8 +141,17 @@ func testPlacesAreFreed(t *testing.T, d database) {
 		}},
 		{name: "added to a group that goes on after an early end", at: 600, happens: func(n string) {
 			early := inGroup(callEnded(accepted("crossed"), -1, false), "crossed")
-			add(t, s, inGroup(accepted(n), "crossed"), early)
+			answer := inGroup(accepted(n), "crossed")
+			answer.Ring = answer.Total
+			add(t, s, answer, early)
 			putDraft(early)
+		}},
+		{name: "added to an ended group, and reported late", free: true, happens: func(n string) {
+			end := inGroup(callEnded(accepted("repeated"), -1, false), "repeated")
+			answer := inGroup(accepted(n), "repeated")
+			answer.Ring = time.Second
+			add(t, s, answer, end)
+			putDraft(end)
 		}},
 	} {
 		one := &invitation.Decision{MaxTalk: c.maxTalk, Places: invitation.Places{Key: c.name, Max: 1}}
