@@ -61,20 +61,22 @@ func onlyPeer(c *apipb.Call) (peer invitation.User, connected bool) {
 
 // endWhenAccepted hangs up the interrupted call if its call back is accepted. The apps do not always end that call,
 // because other devices may be in it, and the disconnected device may return.
-func (p *Places) endWhenAccepted(callBack invitation.ID, callee invitation.User, interrupted invitation.ID) {
+func (p *Places) endWhenAccepted(callBack *invitation.Question, askedAt time.Time, interrupted invitation.ID) {
 	ctx, cancel := context.WithTimeout(p.config.Life, 2*invitation.MaxTimer)
 	defer cancel()
 	for accepted := false; sleep.For(ctx, watchInterval); {
 		if !accepted {
-			found, err := p.config.Nodes.Progress(ctx, callBack, false)
-			accepted = found.Accepted
+			found, err := p.config.Nodes.Progress(ctx, callBack.ID, true)
+			// An earlier outcome belongs to another invitation with the same key.
+			accepted = found.Accepted && !found.EndedAt.Before(askedAt.Truncate(time.Millisecond))
 			hasFailed := found.Ended && !accepted
 			if hasFailed || connect.CodeOf(err) == connect.CodeNotFound {
 				return
 			}
 		}
-		if accepted && p.config.Nodes.HangUp(ctx, callee, interrupted) == nil {
+		if accepted && p.config.Nodes.HangUp(ctx, callBack.Callee, interrupted) == nil {
 			return
 		}
 	}
+	p.config.Logger.Warn("an interrupted call may go on beside its call back", "invitation", interrupted)
 }

@@ -157,13 +157,15 @@ func (p *Places) take(ctx context.Context, q *invitation.Question, d *invitation
 	lookups, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 	if request.Replaces = p.interruptedCall(lookups, q); !request.Replaces.IsZero() {
-		if ok, _, err = p.config.Store.TakePlace(ctx, request); ok {
-			go p.endWhenAccepted(q.ID, q.Callee, request.Replaces)
-		}
-		if ok || err != nil {
+		askedAt := p.config.WallClock()
+		defer func() {
+			if ok {
+				go p.endWhenAccepted(q, askedAt, request.Replaces)
+			}
+		}()
+		if ok, _, err = p.config.Store.TakePlace(ctx, request); ok || err != nil {
 			return ok, err
 		}
-		request.Replaces = invitation.ID{}
 	}
 	for waited := false; !ok && err == nil; ok, unknown, err = p.config.Store.TakePlace(ctx, request) {
 		switch over := p.findOver(lookups, unknown); {

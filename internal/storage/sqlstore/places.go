@@ -37,6 +37,8 @@ const (
 	minRecountPause = 100 * time.Millisecond
 	// draftDelay is how long after its answer a call may still be missing when a node saves its calls.
 	draftDelay = 10 * time.Second
+	// setUpTime is how long an invitation may take to ring, also by push.
+	setUpTime = 10 * time.Second
 	// lateSave is the age at which a node's last save shows that the node has missed one. It is shorter than the time for
 	// which the nodes remember an answered invitation.
 	lateSave = 2 * time.Minute
@@ -79,8 +81,12 @@ var (
 	wasUnanswered = placeHasRecord(isOwnOutcome + " AND NOT " + isAccepted)
 
 	// followsAnswer is a condition on the end s of a group. A group can go on after an end that has crossed a guest's accept.
-	// The time of that accept is not h.ended_at, because a node can report the outcome again after a crash.
-	followsAnswer = "(NOT " + isAccepted + " OR s.ended_at >= h.sent_at + h.ring_ms)"
+	followsAnswer = "(NOT " + isAccepted + " OR s.ended_at >= " + answeredAt + ")"
+
+	// answeredAt is the time of the accept in the record h. The time of an outcome that comes much later than the end of
+	// its ring is not used, because a node has reported it again after a crash.
+	answeredAt = fmt.Sprintf(`CASE WHEN h.ended_at - h.sent_at - h.ring_ms <= %d THEN h.ended_at
+		ELSE h.sent_at + h.ring_ms END`, setUpTime.Milliseconds())
 
 	placeHasOwnEnd = placeHasRecord("h.call_ended_at >= " + askedAt + " OR " +
 		placeHasStayEnd("s.ended_at >= "+askedAt+" AND "+followsAnswer))

@@ -142,14 +142,14 @@ func testPlacesAreFreed(t *testing.T, d database) {
 		{name: "added to a group that goes on after an early end", at: 600, happens: func(n string) {
 			early := inGroup(callEnded(accepted("crossed"), -1, false), "crossed")
 			answer := inGroup(accepted(n), "crossed")
-			answer.Ring = answer.Total
+			answer.Ring = time.Second // it has begun to ring after 2 s
 			add(t, s, answer, early)
 			putDraft(early)
 		}},
 		{name: "added to an ended group, and reported late", free: true, happens: func(n string) {
 			end := inGroup(callEnded(accepted("repeated"), -1, false), "repeated")
 			answer := inGroup(accepted(n), "repeated")
-			answer.Ring = time.Second
+			answer.Ring, answer.Total = time.Second, 40*time.Second
 			add(t, s, answer, end)
 			putDraft(end)
 		}},
