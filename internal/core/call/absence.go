@@ -41,7 +41,8 @@ func (l *leg) seatLostAt(s *Step, p *peer) Time {
 }
 
 // hasHadGrace reports whether a member has not come back with the others to a call that the homes had given up.
-// A member who goes missing later gets a new grace. So does each member while this device has media, which may be theirs.
+// A member who goes missing later gets a new grace. If this device has media, each member does, because the media may
+// come from that member.
 func (l *leg) hasHadGrace(p *peer, missingSince Time) bool {
 	staysAway := !p.heard() && missingSince < l.link.openedAt.Add(settleTime)
 	return staysAway && l.own.Media != protocol.MediaConnected && l.resumesGivenUpCall()

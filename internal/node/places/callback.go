@@ -34,7 +34,8 @@ func (p *Places) interruptedCall(ctx context.Context, q *invitation.Question) (i
 	for _, c := range list.GetCalls() {
 		peer, connected := onlyPeer(c)
 		redials := !c.GetConnected() && c.GetPeerDevice() == string(q.Device)
-		if peer == q.Caller && (!connected || redials) {
+		interrupted := !connected || redials
+		if peer == q.Caller && interrupted {
 			id, _ = invitation.ParseID(c.GetInvitationId()) // the id of a call is well-formed
 			return id
 		}

@@ -85,14 +85,13 @@ func (r placeRequest) find(ctx context.Context) (place string, claim placeClaim,
 	if place, claim, err = r.findOwn(ctx); claim != needsPlace || err != nil {
 		return place, claim, err
 	}
-	// A call that a team has answered keeps the team's place when it becomes a group call.
-	const ofCall = `SELECT place FROM ringfleet_places WHERE key_hash = $1 AND invitation = $2
-		UNION ALL SELECT place FROM ringfleet_places WHERE key_hash = $1 AND place = $2 LIMIT 1`
 	var row *sql.Row
 	switch q := r.Question; {
 	case q.Call != nil:
 		place = q.Call.ID.String()
-		row = r.db.QueryRowContext(ctx, ofCall, r.key, place)
+		// A call that a team has answered keeps the team's place when it becomes a group call.
+		row = r.db.QueryRowContext(ctx, `SELECT place FROM ringfleet_places WHERE key_hash = $1 AND invitation = $2
+			UNION ALL SELECT place FROM ringfleet_places WHERE key_hash = $1 AND place = $2 LIMIT 1`, r.key, place)
 	case q.Group != "":
 		// A caller may use the name of a group again, so its place also has the time of its first invitation.
 		at := func(t time.Time) string { return fmt.Sprintf("%s%015d", r.teamPrefix(), t.UnixMilli()) }

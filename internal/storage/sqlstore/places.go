@@ -80,7 +80,8 @@ var (
 	isOwnAnswer   = isOwnOutcome + " AND " + isAccepted
 	wasUnanswered = placeHasRecord(isOwnOutcome + " AND NOT " + isAccepted)
 
-	// followsAnswer is a condition on the end s of a group. A group can go on after an end that has crossed a guest's accept.
+	// followsAnswer is the condition that the end s of a group is not before the accept in the record h. A group can go on
+	// after an end that has crossed a guest's accept.
 	followsAnswer = "(NOT " + isAccepted + " OR s.ended_at >= " + answeredAt + ")"
 
 	// answeredAt is the time of the accept in the record h. The time of an outcome that comes much later than the end of
@@ -109,7 +110,8 @@ var (
 			" AND o.ordered_at > h.ended_at AND NOT "+
 			exists("ringfleet_history AS g", "g.call_hash <> '' AND g.call_hash = ringfleet_places.subject")))
 
-	// hasCallBack is the condition that a later call has taken over the place of the row "replaced", and has not failed.
+	// hasCallBack is the condition that a later call shares the place of the row "replaced", and has not failed. $2 is the
+	// interrupted call.
 	hasCallBack = exists("ringfleet_places", `key_hash = replaced.key_hash AND invitation = replaced.place
 		AND invitation <> $2 AND expires_at - hold_ms > replaced.expires_at - replaced.hold_ms AND NOT `+wasUnanswered)
 
@@ -148,7 +150,7 @@ var (
 type PlaceRequest struct {
 	Question *invitation.Question
 	Decision *invitation.Decision
-	// Replaces is a call whose place the new call may take over, or zero.
+	// Replaces is a call whose place the new call may share, or zero.
 	Replaces invitation.ID
 	// Running names the processes of Cluster that may have calls, as in [Drafts.AllSeen].
 	Cluster string

@@ -68,9 +68,9 @@ type Chronicle struct {
 	Apart        [2]string     // the users whom may-invite keeps apart
 	Desk         string        // the user whose apps have call waiting
 	LowLimits    bool          // the users have [LowBurst] and [LowInterval]
-	OldTickets   []OldTicket
-	Lies         bool // modified apps use their keys again, and show old tickets
-	LastStep     Time // of the story; what follows only ends the calls
+	OldTickets   []OldTicket   // that modified apps have shown
+	Lies         bool          // modified apps use their keys again, and show old tickets
+	LastStep     Time          // of the story; what follows only ends the calls
 	End          Time
 
 	Unable    []Time // the steps that were left out for lack of a connection, and the joins that have failed
