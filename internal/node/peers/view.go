@@ -195,7 +195,7 @@ const learning = 5 * time.Second
 // Learning reports whether devices may still report invitations that no node knows. That is the case if the cluster has
 // just started, or if a node was lost less than grace ago.
 func (p *Peers) Learning(grace time.Duration) bool {
-	return !p.Alone() && (p.config.Homes.Now() < p.began.Add(learning) || p.LostWithin(grace))
+	return !p.Alone() && (p.StartedWithin(learning) || p.LostWithin(grace))
 }
 
 const (
@@ -229,6 +229,9 @@ func (p *Peers) HasReplicas() bool {
 
 // LostWithin reports whether a node has left or was lost in the last d.
 func (p *Peers) LostWithin(d time.Duration) bool { return p.within(&p.goneAt, d) }
+
+// StartedWithin reports whether this node has started in the last d.
+func (p *Peers) StartedWithin(d time.Duration) bool { return p.config.Homes.Now() < p.began.Add(d) }
 
 // ChangedWithin reports whether the members have changed in the last d.
 func (p *Peers) ChangedWithin(d time.Duration) bool { return p.within(&p.changedAt, d) }

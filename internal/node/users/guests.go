@@ -94,7 +94,12 @@ func (u *Users) ExpectGuest(
 
 // expectGuest handles [rpc.ExpectGuest].
 func (u *Users) expectGuest(ctx context.Context, r *peerpb.DeviceCallsRequest) (*apipb.HangUpResponse, error) {
-	calls, err := u.atDevices(ctx, rpc.ExpectGuestHere, deviceOf(r.GetDevice()).User, "", r)
+	member := deviceOf(r.GetDevice()).User
+	calls, err := u.atDevices(ctx, rpc.ExpectGuestHere, member, "", r)
+	hasNoHome := len(calls) == 0 && len(u.Homes.Places(member)) == 0
+	if hasNoHome && u.Peers.StartedWithin(u.CallGrace) {
+		return nil, errRegistering // the member's device may bring the call back from before the start
+	}
 	return &apipb.HangUpResponse{Calls: calls}, err
 }
 

@@ -294,3 +294,22 @@ func TestADraftDoesNotBlameTheBackEndForAMembersHangUp(t *testing.T) {
 		335s cluster restarts
 	`)
 }
+
+func TestATransferRingsOnForAMemberWhoIsNotBackAfterARestart(t *testing.T) {
+	t.Parallel()
+	script(t, `
+		nodes=1 latency=1ms
+		 0s ann opens ben dan cat
+		 2s ben answers ann
+		 3s dan answers ann
+		 8s cat answers ann
+		12s ann hangs-up
+		15s cat transfers ann
+		16s ben disconnects
+		17s a restarts
+		32s dan hangs-up
+		40s ben reconnects
+		45s ann answers cat
+		60s ben hangs-up
+	`).wantEnds("ben", "HUNG_UP by self after 45 s")
+}
