@@ -322,13 +322,16 @@ func (l *leg) loggedHangUp(p *peer) *protocol.CallEnd {
 	return &protocol.CallEnd{Reason: invitation.CallHungUp, By: opposite(l.side)}
 }
 
+// isOneSided reports whether no other home has confirmed the call to this leg.
+func (l *leg) isOneSided() bool {
+	return !l.may(standing.Bill) && !l.anyPeer(func(p *peer) bool { return p.heard() && p.answered() })
+}
+
 func (l *leg) aboutEnd(end protocol.CallEnd, talk time.Duration, q Quality) *Ended {
-	twoSided := l.anyPeer(func(p *peer) bool { return p.heard() && p.answered() })
-	twoSided = twoSided || l.may(standing.Bill)
 	end.Talk = talk
 	e := &Ended{
 		End: end, Recovered: l.trust.proof != invited, Measured: l.own.Source == Measured,
-		OneSided:  !twoSided || l.lacksFirstUser(),
+		OneSided:  l.isOneSided() || l.lacksFirstUser(),
 		Estimated: q.Estimated, Correction: q.Correction, Unconfirmed: q.Unconfirmed, Media: q.Media,
 		Serial: cmp.Or(l.serial(), l.link.recalledSerial), ChannelID: l.channelID(),
 	}

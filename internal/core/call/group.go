@@ -114,7 +114,8 @@ func (d *ledger) learnEvent(m *ticket.Member) {
 func (d *ledger) describe(m *ticket.Member) {
 	m.MaxStay, m.Inviter = d.maxStay, d.inviter
 	m.Vouched, m.Invitation = d.vouchedFor, d.invitation
-	m.Reported, m.Estimate = d.event.Grade != NotEmitted, d.event.Grade == Estimate
+	m.Reported = d.event.Grade > OneSided // a one-sided event must not keep the member's own home from reporting
+	m.Estimate = d.event.Grade == Estimate
 	m.ReportedTalk = d.event.Talk
 }
 

@@ -179,6 +179,10 @@ func (l *leg) emitStays(s *Step, due func(Time) bool) {
 	}
 }
 
+// awaitsSecondSide reports whether the word of a further member may correct this leg's events about stays. If the
+// device has had media, only the time with media can.
+func (l *leg) awaitsSecondSide() bool { return l.isOneSided() && !l.own.hadMedia() }
+
 func (l *leg) emitOwnLeft(s *Step) {
 	g, o, e := l.group, &l.own, l.aboutOwnStay()
 	l.agreeOnTalk(s.Now)
@@ -199,6 +203,9 @@ func (l *leg) emitOwnLeft(s *Step) {
 	e.Together, e.Quality = l.nextEvent(s.Now, l.stayKey(), &g.event)
 	if !l.may(standing.Bill) {
 		e.Quality.Estimated = true
+	}
+	if l.awaitsSecondSide() && g.event.Grade == Estimate {
+		g.event.Grade = OneSided
 	}
 	e.MediaTime, _ = l.mediaTime(l.stayKey(), e.Together)
 	e.Met = &company.Met
@@ -227,6 +234,9 @@ func (l *leg) emitOtherLeft(s *Step, p *peer) {
 	e.Together, e.Quality = l.nextEvent(s.Now, p.stayKey(), &p.event)
 	e.MediaTime, _ = l.mediaTime(p.stayKey(), e.Together)
 	e.Quality.Estimated, p.event.Grade = true, Estimate // the user's own home knows more
+	if l.awaitsSecondSide() {
+		p.event.Grade = OneSided
+	}
 	e.Met = &company.Met
 	s.Effects = append(s.Effects, Effect{Member: e})
 }

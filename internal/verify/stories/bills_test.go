@@ -190,3 +190,18 @@ func TestASecondGroupWithAReusedKeyKeepsItsMembers(t *testing.T) {
 		388s cat answers ben
 	`).wantBills("cat", "call 1: 312 s", "call 2: 9 s")
 }
+
+func TestAMemberWhoReturnsLaterCorrectsTheOneSidedBillsOfAGroup(t *testing.T) {
+	t.Parallel()
+	script(t, `
+		nodes=1 latency=20ms media=unreported limit=2m22s
+		  1s ben dials ann
+		  3s ann answers ben
+		  4s ben adds dan
+		  5s dan declines ben
+		 98s ann disconnects
+		 99s a dies
+		176s a recovers
+		195s ann reconnects
+	`).wantBills("ann", "call 1: 142 s")
+}
