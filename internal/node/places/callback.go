@@ -67,9 +67,8 @@ func (p *Places) endWhenAccepted(callBack *invitation.Question, askedAt time.Tim
 	defer cancel()
 	for accepted := false; sleep.For(ctx, watchInterval); {
 		if !accepted {
-			found, err := p.config.Nodes.Progress(ctx, callBack.ID, true)
-			// An earlier outcome belongs to another invitation with the same key.
-			accepted = found.Accepted && !found.EndedAt.Before(askedAt.Truncate(time.Millisecond))
+			found, err := p.progressSince(ctx, callBack.ID, askedAt)
+			accepted = found.Accepted
 			hasFailed := found.Ended && !accepted
 			if hasFailed || connect.CodeOf(err) == connect.CodeNotFound {
 				return
@@ -80,4 +79,18 @@ func (p *Places) endWhenAccepted(callBack *invitation.Question, askedAt time.Tim
 		}
 	}
 	p.config.Logger.Warn("an interrupted call may go on beside its call back", "invitation", interrupted)
+}
+
+// progressSince returns the progress of an invitation that was asked about at a time. An earlier outcome belongs to
+// another invitation with the same key. Only then are all nodes asked.
+func (p *Places) progressSince(ctx context.Context, id invitation.ID, askedAt time.Time) (Progress, error) {
+	isEarlier := func(found Progress) bool { return found.Ended && found.EndedAt.UnixMilli() < askedAt.UnixMilli() }
+	found, err := p.config.Nodes.Progress(ctx, id, false)
+	if isEarlier(found) {
+		found, err = p.config.Nodes.Progress(ctx, id, true)
+	}
+	if isEarlier(found) { // the new invitation has not begun
+		return Progress{Ended: true}, err
+	}
+	return found, err
 }
