@@ -232,7 +232,8 @@ func (g *guest) renew(ctx context.Context) {
 		g.found.Store(new(slices.Clone(g.members)))
 		g.stopIfEntered(ctx, seated)
 	} else {
-		over = len(unsure) == 0 && !time.Now().Before(g.searchUntil)
+		mayBeInCall := func(u invitation.User) bool { return !how.Transfer || u != g.terms.Caller }
+		over = !slices.ContainsFunc(unsure, mayBeInCall) && !time.Now().Before(g.searchUntil)
 		g.members = asked
 	}
 	if over {

@@ -41,7 +41,7 @@ type Grade uint8
 // The grades. Their numbers are part of the peer protocol.
 const (
 	NotEmitted Grade = iota
-	OneSided         // see [Ended.OneSided]
+	OneSided         // see [Ended.OneSided], and awaitsSecondSide for a stay
 	Estimate
 	Final
 )

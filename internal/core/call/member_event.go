@@ -179,8 +179,8 @@ func (l *leg) emitStays(s *Step, due func(Time) bool) {
 	}
 }
 
-// awaitsSecondSide reports whether the word of a further member may correct this leg's events about stays. If the
-// device has had media, only the time with media can.
+// awaitsSecondSide reports whether the word of a further member may correct this leg's events about stays. A device
+// that has had media gets corrections only for its time with media.
 func (l *leg) awaitsSecondSide() bool { return l.isOneSided() && !l.own.hadMedia() }
 
 func (l *leg) emitOwnLeft(s *Step) {

@@ -313,3 +313,23 @@ func TestATransferRingsOnForAMemberWhoIsNotBackAfterARestart(t *testing.T) {
 		60s ben hangs-up
 	`).wantEnds("ben", "HUNG_UP by self after 45 s")
 }
+
+func TestATransferDoesNotRingOnForItsDeskAfterARestart(t *testing.T) {
+	t.Parallel()
+	script(t, `
+		nodes=1 latency=1ms
+		  0s ann opens ben dan cat
+		  2s ben answers ann
+		  3s dan answers ann
+		  8s cat answers ann
+		 12s ann hangs-up
+		 15s cat transfers ann
+		 16s ben crashes
+		 16s cat logs-out
+		 17s a restarts
+		 32s dan hangs-up
+		 34s ben starts
+		 55s ann answers cat
+		200s zoe hangs-up
+	`).wantEnds("ann")
+}

@@ -68,7 +68,7 @@ type Member struct {
 	Away     bool // the device is missing
 	Heard    bool // the home's own device has media from the member
 	Rings    bool // an invitation to the call rings
-	Reported bool // the back end knows that the stay has ended
+	Reported bool // the back end knows that the stay has ended, and not only from a one-sided event
 
 	Detail
 }
