@@ -331,5 +331,5 @@ func TestATransferDoesNotRingOnForItsDeskAfterARestart(t *testing.T) {
 		 34s ben starts
 		 55s ann answers cat
 		200s zoe hangs-up
-	`).wantEnds("ann")
+	`).wantEnds("ann", "HUNG_UP by self after 10 s")
 }
