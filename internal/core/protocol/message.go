@@ -54,6 +54,11 @@ type Call struct {
 	Profile        invitation.Profile // replaces the profile of the login; only a back end may set it
 	Adds           *Addition          // nil: the invitation does not lead into a group call
 	Resumed        *Resumed           // set if the device repeats the send; nil: first send
+
+	// AskedAt is when may-invite was asked about the send, in Unix milliseconds by the node's wall clock. A request of
+	// the back end that ends calls by their tag stops the send if it was made after this time. Only the gateway sets it,
+	// and only for a send with a tag; 0: it is not known.
+	AskedAt int64
 }
 
 // About returns the id of the call's invitation. For a send, the id is derived from the user, the device and the key.
