@@ -8,6 +8,9 @@ import (
 // MaxTimeLimit is the longest time limit of a call.
 const MaxTimeLimit = 30 * 24 * time.Hour
 
+// MaxTag is the size of the longest [Decision.Tag], in bytes.
+const MaxTag = 128
+
 // Purpose says why a [Question] is asked. Later versions may add purposes, so treat an unknown one like a call.
 type Purpose string
 
@@ -44,7 +47,7 @@ type Question struct {
 	Purpose Purpose
 
 	// The other fields are not set with PurposePresence and PurposeMessage. A question about a pair has only ChannelID,
-	// Video and ByAPI.
+	// Video, ByAPI and Tag.
 
 	// ID is the id of the invitation. The same invitation can cause several questions.
 	ID ID
@@ -63,6 +66,9 @@ type Question struct {
 	Returned bool
 	// ByAPI is set if the back end has placed the call.
 	ByAPI bool
+	// Tag is the tag that the call already has, from an earlier [Decision] or from the request to the API, or "". No device
+	// can set it.
+	Tag string
 }
 
 // Pairs returns the users who would meet if the question is allowed: Callee with Caller, and with each other member of
@@ -107,6 +113,10 @@ type Decision struct {
 	// Places, if set, refuses the call with the cause [PlacesTaken] unless the key has a place left. It does not apply to
 	// PurposePresence and PurposeMessage.
 	Places Places
+	// Tag is a text of the back end's choice, such as the id of an order. It stays with the call, and is in later
+	// questions, in events and in the history. No device can read it. A call that already has a tag keeps it. A tag that is
+	// not [ValidText] of at most [MaxTag] bytes is logged as a mistake, and the call is refused.
+	Tag string
 	// MaxAge is how long the node may reuse the answer to a question with PurposePresence; 0: not at all. It applies also
 	// if the hook returns a [*Refusal]. The node caches no other answers.
 	MaxAge time.Duration

@@ -21,14 +21,18 @@ func (g *Gateway) waits(call *protocol.Call) bool {
 	return call.Request == protocol.Send && (g.Restricted() || call.Adds != nil)
 }
 
-// maySend returns the answer to a Send; its Error is OK if the Send may go on. It adds the call's time limit and its
-// members to up.
+// maySend returns the answer to a Send; its Error is OK if the Send may go on. It adds the call's time limit, its tag
+// and its members to up.
 func (g *Gateway) maySend(
 	caller invitation.User, device invitation.Device, session string, up *protocol.Up,
 ) protocol.Answer {
 	opens := up.Call.Adds != nil && up.Call.Adds.Open // prepareAdd replaces Adds
-	if a := g.prepareAdd(caller, device, up); a.Error != invitation.OK || !g.Restricted() {
+	if a := g.prepareAdd(caller, device, up); a.Error != invitation.OK {
 		return a
+	}
+	up.Call = ticket.Tagged(up.Call, "")
+	if !g.Restricted() {
+		return protocol.Answer{}
 	}
 	if a := g.backend.TrySend(caller, device, up.Call); a.Error != invitation.OK {
 		return a
@@ -39,6 +43,9 @@ func (g *Gateway) maySend(
 		q.Session = adds.Session
 	}
 	a, limits := g.mayCall(q)
+	if limits.Tag != up.Call.Tag {
+		up.Call = ticket.Tagged(up.Call, limits.Tag)
+	}
 	if limits.MaxTalk == 0 && limits.MaxStay == 0 {
 		return a
 	}
@@ -54,7 +61,7 @@ func questionAbout(caller invitation.User, device invitation.Device, send *proto
 	device = cmp.Or(send.Adds.Adder().Device, device) // the agent also sends the adds of devices
 	q := invitation.Question{
 		Caller: caller, Callee: send.Callee, ID: send.About(caller, device), Device: device, ChannelID: send.ChannelID,
-		Video: send.Video, Group: send.Group, ByAPI: device == invitation.Agent,
+		Video: send.Video, Group: send.Group, ByAPI: device == invitation.Agent, Tag: send.Tag,
 	}
 	if send.Adds != nil {
 		q.Call, q.Returned = send.Adds.Roster, send.Adds.For.Returned.From != ""
@@ -76,24 +83,36 @@ func purposeOf(send *protocol.Call, opens bool) invitation.Purpose {
 	return invitation.PurposeAdd
 }
 
-// mayCall is like mayInvite, but returns valid limits in whole seconds. An invalid limit refuses the call even with
-// Config.AllowUndecided, because the call would otherwise have no limit.
+// mayCall is like mayInvite, but returns valid limits in whole seconds, and the first tag of the call. An invalid limit
+// or tag refuses the call even with Config.AllowUndecided, because the call would otherwise have none.
 func (g *Gateway) mayCall(q invitation.Question) (protocol.Answer, invitation.Decision) {
 	q.Purpose = cmp.Or(q.Purpose, invitation.PurposeCall)
 	a, d := g.mayInvite(q)
-	if d.MaxTalk >= 0 && d.MaxStay >= 0 {
+	kind, message := mistakeIn(&d)
+	if message == "" {
 		d.MaxTalk, d.MaxStay = wholeSeconds(d.MaxTalk), wholeSeconds(d.MaxStay)
+		d.Tag = cmp.Or(q.Tag, d.Tag)
 		return a, d
 	}
-	field := "max_talk_ms"
-	if d.MaxTalk >= 0 {
-		field = "max_stay_ms"
-	}
-	message := "the time limit from may-invite is invalid: want a number above 0 in " + field + ", or no such field"
 	g.stats.hookErrors.Add(1)
-	g.sampledLog.Log(slog.LevelWarn, "max_talk", "call refused: "+message)
+	g.sampledLog.Log(slog.LevelWarn, kind, "call refused: "+message)
 	refusal := &invitation.Refusal{Message: message}
 	return protocol.Answer{Error: invitation.Forbidden, Refusal: refusal}, invitation.Decision{}
+}
+
+// mistakeIn describes the first invalid field of a decision. The message is "" if there is none. It reaches the
+// caller's device, so it does not quote the field. The log samples each kind separately.
+func mistakeIn(d *invitation.Decision) (kind, message string) {
+	const invalidLimit = "the time limit from may-invite is invalid: want a number above 0 in "
+	switch {
+	case d.MaxTalk < 0:
+		return "max_talk", invalidLimit + "max_talk_ms, or no such field"
+	case d.MaxStay < 0:
+		return "max_talk", invalidLimit + "max_stay_ms, or no such field"
+	case !invitation.ValidText(d.Tag, invitation.MaxTag):
+		return "tag", "the tag from may-invite is invalid: want a string of at most 128 bytes of UTF-8, without U+0000"
+	}
+	return "", ""
 }
 
 // wholeSeconds rounds a limit up, and cuts it to the longest one.

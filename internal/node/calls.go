@@ -43,10 +43,10 @@ func (n *Node) callOptions() *homes.CallOptions {
 func (n *Node) decideCall(c *call.Check, done func(call.Verdict)) {
 	q := invitation.Question{
 		Caller: c.Caller, Callee: c.Callee, InProgress: c.InProgress, Entering: c.Entering, Call: c.Call,
-		Purpose: c.Purpose, ID: c.ID, ChannelID: c.ChannelID, Video: c.Video,
+		Purpose: c.Purpose, ID: c.ID, ChannelID: c.ChannelID, Video: c.Video, Tag: c.Tag,
 	}
 	n.gateway.DecideCall(q, func(d invitation.Decision) {
-		done(call.Verdict{Permitted: d.Allow, MaxTalk: d.MaxTalk, MaxStay: d.MaxStay})
+		done(call.Verdict{Permitted: d.Allow, MaxTalk: d.MaxTalk, MaxStay: d.MaxStay, Tag: d.Tag})
 	})
 }
 

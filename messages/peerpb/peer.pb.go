@@ -1188,7 +1188,9 @@ type HookQuestion struct {
 	// An encoded ringfleet.client.v1.Roster, if the invitation leads into a group call.
 	Roster []byte `protobuf:"bytes,7,opt,name=roster,proto3" json:"roster,omitempty"`
 	// The key of a call to several users.
-	Group         string `protobuf:"bytes,8,opt,name=group,proto3" json:"group,omitempty"`
+	Group string `protobuf:"bytes,8,opt,name=group,proto3" json:"group,omitempty"`
+	// The tag that the call already has.
+	Tag           string `protobuf:"bytes,9,opt,name=tag,proto3" json:"tag,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1279,6 +1281,13 @@ func (x *HookQuestion) GetGroup() string {
 	return ""
 }
 
+func (x *HookQuestion) GetTag() string {
+	if x != nil {
+		return x.Tag
+	}
+	return ""
+}
+
 // HookAnswer answers a HookQuestion.
 type HookAnswer struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
@@ -1292,7 +1301,9 @@ type HookAnswer struct {
 	// The text of a refusal or an error.
 	Message string `protobuf:"bytes,6,opt,name=message,proto3" json:"message,omitempty"`
 	// The refusal is about two users who would meet, and the hook has not refused the main question.
-	PairRefused   bool `protobuf:"varint,7,opt,name=pair_refused,json=pairRefused,proto3" json:"pair_refused,omitempty"`
+	PairRefused bool `protobuf:"varint,7,opt,name=pair_refused,json=pairRefused,proto3" json:"pair_refused,omitempty"`
+	// The tag as the hook has returned it, which may be invalid.
+	Tag           []byte `protobuf:"bytes,8,opt,name=tag,proto3" json:"tag,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1374,6 +1385,13 @@ func (x *HookAnswer) GetPairRefused() bool {
 		return x.PairRefused
 	}
 	return false
+}
+
+func (x *HookAnswer) GetTag() []byte {
+	if x != nil {
+		return x.Tag
+	}
+	return nil
 }
 
 // NodeResponse answers a NodeRequest.
@@ -1559,7 +1577,9 @@ type Terms struct {
 	// The group call into which the invitation leads, encoded as in a ticket.
 	CallGroup []byte `protobuf:"bytes,15,opt,name=call_group,json=callGroup,proto3" json:"call_group,omitempty"`
 	// Present if the API's device sends the invitation for a device's Add.
-	Adder         *Adder `protobuf:"bytes,16,opt,name=adder,proto3" json:"adder,omitempty"`
+	Adder *Adder `protobuf:"bytes,16,opt,name=adder,proto3" json:"adder,omitempty"`
+	// The back end's tag of the call.
+	Tag           string `protobuf:"bytes,17,opt,name=tag,proto3" json:"tag,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1704,6 +1724,13 @@ func (x *Terms) GetAdder() *Adder {
 		return x.Adder
 	}
 	return nil
+}
+
+func (x *Terms) GetTag() string {
+	if x != nil {
+		return x.Tag
+	}
+	return ""
 }
 
 // Adder describes a device's Add.
@@ -2809,7 +2836,9 @@ type AgentCall struct {
 	CallGroup []byte `protobuf:"bytes,26,opt,name=call_group,json=callGroup,proto3" json:"call_group,omitempty"`
 	Adder     *Adder `protobuf:"bytes,27,opt,name=adder,proto3" json:"adder,omitempty"`
 	// How often the epoch has risen since the API's device was last connected for this call.
-	UnusedEpochs  uint64 `protobuf:"varint,28,opt,name=unused_epochs,json=unusedEpochs,proto3" json:"unused_epochs,omitempty"`
+	UnusedEpochs uint64 `protobuf:"varint,28,opt,name=unused_epochs,json=unusedEpochs,proto3" json:"unused_epochs,omitempty"`
+	// The tag in the request.
+	Tag           string `protobuf:"bytes,29,opt,name=tag,proto3" json:"tag,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3040,6 +3069,13 @@ func (x *AgentCall) GetUnusedEpochs() uint64 {
 	return 0
 }
 
+func (x *AgentCall) GetTag() string {
+	if x != nil {
+		return x.Tag
+	}
+	return ""
+}
+
 // AgentInvitation is one invitation of an AgentCall.
 type AgentInvitation struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -3057,8 +3093,10 @@ type AgentInvitation struct {
 	// The time limits that may-invite has given; 0: none.
 	MaxTalkSeconds uint32 `protobuf:"varint,7,opt,name=max_talk_seconds,json=maxTalkSeconds,proto3" json:"max_talk_seconds,omitempty"`
 	MaxStaySeconds uint32 `protobuf:"varint,8,opt,name=max_stay_seconds,json=maxStaySeconds,proto3" json:"max_stay_seconds,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The tag that may-invite has given.
+	Tag           string `protobuf:"bytes,9,opt,name=tag,proto3" json:"tag,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AgentInvitation) Reset() {
@@ -3145,6 +3183,13 @@ func (x *AgentInvitation) GetMaxStaySeconds() uint32 {
 		return x.MaxStaySeconds
 	}
 	return 0
+}
+
+func (x *AgentInvitation) GetTag() string {
+	if x != nil {
+		return x.Tag
+	}
+	return ""
 }
 
 // AnswerRequest asks the node with the callee's session to answer an invitation on the callee's behalf.
@@ -3430,7 +3475,9 @@ type RememberedOutcome struct {
 	// The group call into which the invitation has led: 16 bytes, or none.
 	CallId []byte `protobuf:"bytes,25,opt,name=call_id,json=callId,proto3" json:"call_id,omitempty"`
 	// The other users who were in that call or rang for it.
-	Members       []*RememberedMember `protobuf:"bytes,26,rep,name=members,proto3" json:"members,omitempty"`
+	Members []*RememberedMember `protobuf:"bytes,26,rep,name=members,proto3" json:"members,omitempty"`
+	// The back end's tag of the call.
+	Tag           string `protobuf:"bytes,27,opt,name=tag,proto3" json:"tag,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3645,6 +3692,13 @@ func (x *RememberedOutcome) GetMembers() []*RememberedMember {
 		return x.Members
 	}
 	return nil
+}
+
+func (x *RememberedOutcome) GetTag() string {
+	if x != nil {
+		return x.Tag
+	}
+	return ""
 }
 
 // RememberedMember is a user in a RememberedOutcome.
@@ -3875,8 +3929,10 @@ type Event struct {
 	// As in Adder.
 	ReturnReason string `protobuf:"bytes,52,opt,name=return_reason,json=returnReason,proto3" json:"return_reason,omitempty"`
 	// The Go type protocol.Event describes these fields.
-	Serial        uint64 `protobuf:"varint,53,opt,name=serial,proto3" json:"serial,omitempty"`
-	Backing       uint32 `protobuf:"varint,54,opt,name=backing,proto3" json:"backing,omitempty"`
+	Serial  uint64 `protobuf:"varint,53,opt,name=serial,proto3" json:"serial,omitempty"`
+	Backing uint32 `protobuf:"varint,54,opt,name=backing,proto3" json:"backing,omitempty"`
+	// The back end's tag of the call.
+	Tag           string `protobuf:"bytes,55,opt,name=tag,proto3" json:"tag,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4287,6 +4343,13 @@ func (x *Event) GetBacking() uint32 {
 		return x.Backing
 	}
 	return 0
+}
+
+func (x *Event) GetTag() string {
+	if x != nil {
+		return x.Tag
+	}
+	return ""
 }
 
 // EventCallee is the Go type invitation.CalleeResult.
@@ -6967,7 +7030,11 @@ type LegSync struct {
 	Group  *CallGroup   `protobuf:"bytes,26,opt,name=group,proto3" json:"group,omitempty"`
 	Guests []*CallGuest `protobuf:"bytes,27,rep,name=guests,proto3" json:"guests,omitempty"`
 	// How the receiver's seat has ended, if the sender knows that.
-	YourEnd       *LegEnd `protobuf:"bytes,28,opt,name=your_end,json=yourEnd,proto3" json:"your_end,omitempty"`
+	YourEnd *LegEnd `protobuf:"bytes,28,opt,name=your_end,json=yourEnd,proto3" json:"your_end,omitempty"`
+	// The back end's tag of the call.
+	Tag string `protobuf:"bytes,37,opt,name=tag,proto3" json:"tag,omitempty"`
+	// The tag is from a repeated question, so it gives way to the tag from the first answer.
+	TagAskedAgain bool `protobuf:"varint,38,opt,name=tag_asked_again,json=tagAskedAgain,proto3" json:"tag_asked_again,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7245,6 +7312,20 @@ func (x *LegSync) GetYourEnd() *LegEnd {
 		return x.YourEnd
 	}
 	return nil
+}
+
+func (x *LegSync) GetTag() string {
+	if x != nil {
+		return x.Tag
+	}
+	return ""
+}
+
+func (x *LegSync) GetTagAskedAgain() bool {
+	if x != nil {
+		return x.TagAskedAgain
+	}
+	return false
 }
 
 // LegEnd is how a call has ended.
@@ -8716,7 +8797,9 @@ type CallGroup struct {
 	// As in LegSync. Without it, the receiver takes the record from the members and the tallies.
 	Observations []byte `protobuf:"bytes,11,opt,name=observations,proto3" json:"observations,omitempty"`
 	// As in LegSync.
-	Serial        uint64 `protobuf:"varint,12,opt,name=serial,proto3" json:"serial,omitempty"`
+	Serial uint64 `protobuf:"varint,12,opt,name=serial,proto3" json:"serial,omitempty"`
+	// The back end's tag of the call.
+	Tag           string `protobuf:"bytes,13,opt,name=tag,proto3" json:"tag,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8833,6 +8916,13 @@ func (x *CallGroup) GetSerial() uint64 {
 		return x.Serial
 	}
 	return 0
+}
+
+func (x *CallGroup) GetTag() string {
+	if x != nil {
+		return x.Tag
+	}
+	return ""
 }
 
 // CallMember is one user of a group call. The type ticket.Member explains the fields.
@@ -9437,7 +9527,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x06method\x18\x03 \x01(\tR\x06method\x12!\n" +
 	"\fremaining_us\x18\x04 \x01(\x04R\vremainingUs\x12\x12\n" +
 	"\x04body\x18\x05 \x01(\fR\x04body\x12\x16\n" +
-	"\x06origin\x18\x06 \x01(\x04R\x06origin\"\xcb\x01\n" +
+	"\x06origin\x18\x06 \x01(\x04R\x06origin\"\xdd\x01\n" +
 	"\fHookQuestion\x12\x18\n" +
 	"\arequest\x18\x01 \x01(\x04R\arequest\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\fR\x02id\x12\x16\n" +
@@ -9447,7 +9537,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"channel_id\x18\x05 \x01(\tR\tchannelId\x12\x14\n" +
 	"\x05video\x18\x06 \x01(\bR\x05video\x12\x16\n" +
 	"\x06roster\x18\a \x01(\fR\x06roster\x12\x14\n" +
-	"\x05group\x18\b \x01(\tR\x05group\"\xcd\x01\n" +
+	"\x05group\x18\b \x01(\tR\x05group\x12\x10\n" +
+	"\x03tag\x18\t \x01(\tR\x03tag\"\xdf\x01\n" +
 	"\n" +
 	"HookAnswer\x12\x14\n" +
 	"\x05allow\x18\x01 \x01(\bR\x05allow\x12\x1e\n" +
@@ -9456,7 +9547,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x06failed\x18\x04 \x01(\bR\x06failed\x12\x14\n" +
 	"\x05cause\x18\x05 \x01(\tR\x05cause\x12\x18\n" +
 	"\amessage\x18\x06 \x01(\tR\amessage\x12!\n" +
-	"\fpair_refused\x18\a \x01(\bR\vpairRefused\"x\n" +
+	"\fpair_refused\x18\a \x01(\bR\vpairRefused\x12\x10\n" +
+	"\x03tag\x18\b \x01(\fR\x03tag\"x\n" +
 	"\fNodeResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\rR\x04code\x12\x18\n" +
@@ -9468,7 +9560,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\texpire_us\x18\x02 \x01(\x03R\bexpireUs\x12(\n" +
 	"\x10accept_window_us\x18\x03 \x01(\x03R\x0eacceptWindowUs\x12\x19\n" +
 	"\bgrace_us\x18\x04 \x01(\x03R\agraceUs\x12\x1b\n" +
-	"\tlinger_us\x18\x05 \x01(\x03R\blingerUs\"\x98\x04\n" +
+	"\tlinger_us\x18\x05 \x01(\x03R\blingerUs\"\xaa\x04\n" +
 	"\x05Terms\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12\x16\n" +
 	"\x06caller\x18\x02 \x01(\tR\x06caller\x12#\n" +
@@ -9491,7 +9583,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x10max_talk_seconds\x18\x0e \x01(\rR\x0emaxTalkSeconds\x12\x1d\n" +
 	"\n" +
 	"call_group\x18\x0f \x01(\fR\tcallGroup\x12.\n" +
-	"\x05adder\x18\x10 \x01(\v2\x18.ringfleet.peer.v1.AdderR\x05adder\"\xeb\x01\n" +
+	"\x05adder\x18\x10 \x01(\v2\x18.ringfleet.peer.v1.AdderR\x05adder\x12\x10\n" +
+	"\x03tag\x18\x11 \x01(\tR\x03tag\"\xeb\x01\n" +
 	"\x05Adder\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x1a\n" +
 	"\btransfer\x18\x02 \x01(\bR\btransfer\x12\x1c\n" +
@@ -9574,7 +9667,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x06device\x18\x01 \x01(\v2\x1d.ringfleet.peer.v1.DeviceNameR\x06device\x12\x12\n" +
 	"\x04conn\x18\x02 \x01(\x04R\x04conn\x12\x1b\n" +
 	"\tcancel_id\x18\x03 \x01(\fR\bcancelId\"\x10\n" +
-	"\x0eSayForResponse\"\xdc\x06\n" +
+	"\x0eSayForResponse\"\xee\x06\n" +
 	"\tAgentCall\x12\x16\n" +
 	"\x06caller\x18\x01 \x01(\tR\x06caller\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
@@ -9608,7 +9701,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\n" +
 	"call_group\x18\x1a \x01(\fR\tcallGroup\x12.\n" +
 	"\x05adder\x18\x1b \x01(\v2\x18.ringfleet.peer.v1.AdderR\x05adder\x12#\n" +
-	"\runused_epochs\x18\x1c \x01(\x04R\funusedEpochs\"\x82\x02\n" +
+	"\runused_epochs\x18\x1c \x01(\x04R\funusedEpochs\x12\x10\n" +
+	"\x03tag\x18\x1d \x01(\tR\x03tag\"\x94\x02\n" +
 	"\x0fAgentInvitation\x12\x16\n" +
 	"\x06callee\x18\x01 \x01(\tR\x06callee\x12\x14\n" +
 	"\x05round\x18\x02 \x01(\rR\x05round\x12\x14\n" +
@@ -9617,7 +9711,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\tconfirmed\x18\x05 \x01(\tR\tconfirmed\x12\x16\n" +
 	"\x06cancel\x18\x06 \x01(\rR\x06cancel\x12(\n" +
 	"\x10max_talk_seconds\x18\a \x01(\rR\x0emaxTalkSeconds\x12(\n" +
-	"\x10max_stay_seconds\x18\b \x01(\rR\x0emaxStaySeconds\"\xb0\x01\n" +
+	"\x10max_stay_seconds\x18\b \x01(\rR\x0emaxStaySeconds\x12\x10\n" +
+	"\x03tag\x18\t \x01(\tR\x03tag\"\xb0\x01\n" +
 	"\rAnswerRequest\x12\x16\n" +
 	"\x06caller\x18\x01 \x01(\tR\x06caller\x12\x16\n" +
 	"\x06callee\x18\x02 \x01(\tR\x06callee\x12#\n" +
@@ -9632,7 +9727,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\fDeletedCalls\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x10\n" +
 	"\x03ids\x18\x02 \x03(\tR\x03ids\x12\x19\n" +
-	"\buntil_ms\x18\x03 \x01(\x03R\auntilMs\"\xf1\x06\n" +
+	"\buntil_ms\x18\x03 \x01(\x03R\auntilMs\"\x83\a\n" +
 	"\x11RememberedOutcome\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12+\n" +
 	"\x04side\x18\x02 \x01(\x0e2\x17.ringfleet.peer.v1.SideR\x04side\x12\x16\n" +
@@ -9665,7 +9760,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\battended\x18\x17 \x01(\bR\battended\x12\x12\n" +
 	"\x04team\x18\x18 \x01(\bR\x04team\x12\x17\n" +
 	"\acall_id\x18\x19 \x01(\fR\x06callId\x12=\n" +
-	"\amembers\x18\x1a \x03(\v2#.ringfleet.peer.v1.RememberedMemberR\amembersB\n" +
+	"\amembers\x18\x1a \x03(\v2#.ringfleet.peer.v1.RememberedMemberR\amembers\x12\x10\n" +
+	"\x03tag\x18\x1b \x01(\tR\x03tagB\n" +
 	"\n" +
 	"\b_sent_us\":\n" +
 	"\x10RememberedMember\x12\x12\n" +
@@ -9675,7 +9771,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x17\n" +
 	"\acall_id\x18\x02 \x01(\fR\x06callId\x12\x12\n" +
 	"\x04stay\x18\x03 \x01(\x04R\x04stay\"\x10\n" +
-	"\x0eCallEntryHeard\"\xca\x0e\n" +
+	"\x0eCallEntryHeard\"\xdc\x0e\n" +
 	"\x05Event\x120\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1c.ringfleet.peer.v1.EventKindR\x04kind\x12#\n" +
 	"\rinvitation_id\x18\x02 \x01(\fR\finvitationId\x12\x13\n" +
@@ -9742,7 +9838,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x0fcallee_media_us\x183 \x01(\x03H\x01R\rcalleeMediaUs\x88\x01\x01\x12#\n" +
 	"\rreturn_reason\x184 \x01(\tR\freturnReason\x12\x16\n" +
 	"\x06serial\x185 \x01(\x04R\x06serial\x12\x18\n" +
-	"\abacking\x186 \x01(\rR\abackingB\x12\n" +
+	"\abacking\x186 \x01(\rR\abacking\x12\x10\n" +
+	"\x03tag\x187 \x01(\tR\x03tagB\x12\n" +
 	"\x10_caller_media_usB\x12\n" +
 	"\x10_callee_media_us\"\x9e\x02\n" +
 	"\vEventCallee\x12#\n" +
@@ -9984,7 +10081,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x05claim\x18\n" +
 	" \x01(\v2\x1c.ringfleet.peer.v1.CallClaimH\x00R\x05claim\x124\n" +
 	"\x05limit\x18\v \x01(\v2\x1c.ringfleet.peer.v1.CallLimitH\x00R\x05limitB\t\n" +
-	"\amessage\"\xac\t\n" +
+	"\amessage\"\xe6\t\n" +
 	"\aLegSync\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12+\n" +
 	"\x04side\x18\x02 \x01(\x0e2\x17.ringfleet.peer.v1.SideR\x04side\x12\x15\n" +
@@ -10027,7 +10124,9 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\tvacant_us\x18$ \x01(\x03R\bvacantUs\x122\n" +
 	"\x05group\x18\x1a \x01(\v2\x1c.ringfleet.peer.v1.CallGroupR\x05group\x124\n" +
 	"\x06guests\x18\x1b \x03(\v2\x1c.ringfleet.peer.v1.CallGuestR\x06guests\x124\n" +
-	"\byour_end\x18\x1c \x01(\v2\x19.ringfleet.peer.v1.LegEndR\ayourEndB\n" +
+	"\byour_end\x18\x1c \x01(\v2\x19.ringfleet.peer.v1.LegEndR\ayourEnd\x12\x10\n" +
+	"\x03tag\x18% \x01(\tR\x03tag\x12&\n" +
+	"\x0ftag_asked_again\x18& \x01(\bR\rtagAskedAgainB\n" +
 	"\n" +
 	"\b_talk_usB\n" +
 	"\n" +
@@ -10173,7 +10272,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12+\n" +
 	"\x03end\x18\x02 \x01(\v2\x19.ringfleet.peer.v1.LegEndR\x03end\x12\x12\n" +
 	"\x04stay\x18\x03 \x01(\x04R\x04stay\x12\x18\n" +
-	"\aremoved\x18\x04 \x01(\bR\aremoved\"\x8b\x03\n" +
+	"\aremoved\x18\x04 \x01(\bR\aremoved\"\x9d\x03\n" +
 	"\tCallGroup\x12\x17\n" +
 	"\acall_id\x18\x01 \x01(\fR\x06callId\x12\x16\n" +
 	"\x06caller\x18\x02 \x01(\tR\x06caller\x12\x16\n" +
@@ -10189,7 +10288,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\arebuilt\x18\n" +
 	" \x01(\bR\arebuilt\x12\"\n" +
 	"\fobservations\x18\v \x01(\fR\fobservations\x12\x16\n" +
-	"\x06serial\x18\f \x01(\x04R\x06serial\"\xdc\x05\n" +
+	"\x06serial\x18\f \x01(\x04R\x06serial\x12\x10\n" +
+	"\x03tag\x18\r \x01(\tR\x03tag\"\xdc\x05\n" +
 	"\n" +
 	"CallMember\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x12\n" +

@@ -143,7 +143,7 @@ func (l *leg) askToEnter(s *Step, known *ticket.Group) {
 	}
 	s.Effects = append(s.Effects, Effect{Check: &Check{
 		ID: l.id, Caller: inviter, Callee: l.user(), Purpose: purpose, Call: members, Entering: true,
-		ChannelID: known.ChannelID, Video: known.Video,
+		ChannelID: known.ChannelID, Video: known.Video, Tag: known.Tag,
 	}})
 }
 
@@ -157,6 +157,7 @@ func (l *leg) consented(s *Step, c *Check, v Verdict) {
 		l.changed() // a joining leg asks the members again
 		if l.may(standing.Describe) {
 			l.grant(v)
+			l.adoptTag(v.Tag)
 		} else {
 			g.renewed = true
 			g.granted.MaxTalk = shorterLimit(g.granted.MaxTalk, v.MaxTalk)

@@ -101,6 +101,7 @@ func (l *leg) takeInvitation(s *Step, r *protocol.Leg) {
 		l.peers[0].node = caller.Node
 	}
 	l.setLimit(firstLimit(s.Home.MaxTalk(r.ID)))
+	l.takeInvitationTag(s)
 	if r.Talk <= settleTime && s.Home.OpenCall(r.ID, r.Side, r.Peer) {
 		l.trust.proof, l.trust.paid = invited, true
 	}

@@ -30,6 +30,7 @@
 //	rest.go        when a quiet call needs no messages between its homes
 //	upkeep.go      what can wait while nodes are behind
 //	identity.go    what tells apart two calls with one id
+//	tag.go         the back end's tag of a call
 //	unpaired.go    what proves a call whose other side keeps no leg
 //	precedence.go  the orders of stays, legs and Syncs
 //

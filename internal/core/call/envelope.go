@@ -61,6 +61,8 @@ type Sync struct {
 	Event   Event
 
 	Identity ticket.Identity // zero in a group, whose charter has it
+	// TagAskedAgain is set if the tag in Identity is from a repeated question to may-invite (tag.go).
+	TagAskedAgain bool
 	// Observations is the encoded log of an answered call of two. Nodes of earlier releases send none.
 	Observations string
 	// LeaseTerm is the term of the lease under which the sender's node vouches for the leg (rest.go); 0: it does not.

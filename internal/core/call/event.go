@@ -333,7 +333,7 @@ func (l *leg) aboutEnd(end protocol.CallEnd, talk time.Duration, q Quality) *End
 		End: end, Recovered: l.trust.proof != invited, Measured: l.own.Source == Measured,
 		OneSided:  l.isOneSided() || l.lacksFirstUser(),
 		Estimated: q.Estimated, Correction: q.Correction, Unconfirmed: q.Unconfirmed, Media: q.Media,
-		Serial: cmp.Or(l.serial(), l.link.recalledSerial), ChannelID: l.channelID(),
+		Serial: cmp.Or(l.serial(), l.link.recalledSerial), ChannelID: l.channelID(), Tag: l.tag(),
 	}
 	if e.OneSided {
 		e.Estimated, e.Backing = true, l.trust.backing

@@ -236,7 +236,7 @@ func (l *leg) pairCharter(s *Step) ticket.Charter {
 	c, p := *l.charter(), l.partner()
 	c.Started = startedAt(s, min(l.own.clock(s.Now), p.clock(s.Now)))
 	c.Video, c.ChannelID = l.own.Details.Video && p.Details.Video, l.channelID()
-	c.Serial = l.serial()
+	c.Serial, c.Tag = l.serial(), l.tag()
 	return c
 }
 
@@ -267,7 +267,7 @@ func (l *leg) adoptForm(s *Step, in *Sync) bool {
 
 // becomeGroup turns an answered call of two into a group.
 func (l *leg) becomeGroup(s *Step, c ticket.Charter) {
-	c.Serial = max(c.Serial, l.serial())
+	c.Serial, c.Tag = max(c.Serial, l.serial()), cmp.Or(c.Tag, l.tag())
 	l.group, l.peers = newGroup(s), l.peers[:1]
 	l.group.Charter = c
 	l.group.standing.Enter(standing.Members, standing.Admitted)

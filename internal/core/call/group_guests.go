@@ -87,7 +87,7 @@ func (h *Home) unansweredCall(c ticket.Charter) *ticket.Group {
 	out.Detailed = true
 	for _, g := range h.guests() {
 		if g.charter.ID == c.ID {
-			out.Serial = cmp.Or(out.Serial, g.charter.Serial)
+			out.Serial, out.Tag = cmp.Or(out.Serial, g.charter.Serial), cmp.Or(out.Tag, g.charter.Tag)
 			markRinging(out, g.user, g.rings || g.confirmed)
 			g.describe(out, d.User)
 		}
@@ -352,6 +352,7 @@ func (h *Home) expect(s *Step, g guest, a *protocol.Addition) {
 		if l.group == nil {
 			l.becomeGroup(s, known.Charter)
 		}
+		l.adoptTag(known.Tag)
 		detail := ticket.Detail{Inviter: known.Members[0].User, MaxStay: g.maxStay}
 		l.learnMember(s, &ticket.Member{User: g.user, Detail: detail})
 		l.group.coverAll(g.user, a.Roster)

@@ -53,6 +53,7 @@ func (l *leg) noteInvitation(s *Step, pairedElsewhere bool) {
 		return
 	}
 	l.trust.hasInvitation, l.identity.ChannelID = true, channelID
+	l.takeInvitationTag(s)
 	l.trust.cameLate = s.Home.Acceptance(l.id) != home.NotAccepted
 	if l.side == invitation.Callee && !pairedElsewhere {
 		l.adoptSerial(newSerial(s))
@@ -103,6 +104,7 @@ func (l *leg) learnIdentity(p *peer, in *Sync) {
 	if l.serial() == 0 && in.Own.answered() {
 		l.adoptSerial(l.link.recalledSerial)
 	}
+	l.learnTag(in)
 	if !l.trust.hasInvitation {
 		l.identity.ChannelID = cmp.Or(l.identity.ChannelID, in.Identity.ChannelID)
 	}

@@ -212,7 +212,7 @@ func (l *leg) sync(now Time, p *peer) *Sync {
 		m.Observations = l.shareLog(now)
 	}
 	if l.group == nil {
-		m.Identity = l.identity
+		m.Identity, m.TagAskedAgain = l.identity, l.trust.tagAskedAgain
 	}
 	if l.own.Vacated != 0 {
 		m.VacantFor = now.Sub(l.own.vacatedAt)

@@ -137,6 +137,7 @@ func withDetails(in *ticket.Group, clock time.Duration) *ticket.Group {
 func (l *leg) learn(s *Step, in *ticket.Group) {
 	g := l.group
 	l.adoptSerial(in.Serial)
+	l.learnGroupTag(in)
 	startsEarlier := g.Started == 0 || in.Started < g.Started
 	if startsEarlier && in.Started != 0 {
 		g.Started = in.Started

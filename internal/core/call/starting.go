@@ -52,7 +52,8 @@ func (h *Home) Starting(s *Step) (calls []Summary) {
 		}
 		l.link.acceptedAt = cmp.Or(l.link.acceptedAt, s.Now)
 		c := Summary{ID: l.id, CallID: l.futureCallID(s), Side: l.side, Connected: !l.deviceAbsent(), Starting: true}
-		c.Peer.User = l.link.peer
+		invited, _ := s.Home.TagOf(l.id, l.side, l.link.peer)
+		c.Peer.User, c.Tag = l.link.peer, cmp.Or(l.tag(), invited)
 		c.ReportDue = c.Connected && s.Now < l.link.acceptedAt.Add(StartTime)
 		calls = append(calls, c)
 	}

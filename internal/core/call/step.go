@@ -79,6 +79,7 @@ type Check struct {
 	Call           *invitation.Roster // the members of a group call, without Callee; nil: the call has two users
 	ChannelID      string             // "" also if it is unknown
 	Video          bool
+	Tag            string // "" also if it is unknown
 }
 
 // Verdict is the result of a [Check].
@@ -86,6 +87,7 @@ type Verdict struct {
 	Permitted bool
 	MaxTalk   time.Duration // the call's time limit, from its answer; 0: none
 	MaxStay   time.Duration // with [Check.Entering]: the limit of Callee's stay; 0: none
+	Tag       string
 }
 
 // Ended is the end of a call that was answered. Usually one home of the call reports it, once. After a failure both
@@ -94,6 +96,7 @@ type Ended struct {
 	ID             invitation.ID
 	Serial         uint64 // see [protocol.Event.Serial]
 	ChannelID      string
+	Tag            string
 	Caller, Callee facts.Device // the name of the other side's device is "" if it is not known
 	End            protocol.CallEnd
 	// OneSided is set if the other side's device has not said that the call was answered. Either that device uses

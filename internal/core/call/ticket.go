@@ -144,6 +144,7 @@ func (l *leg) redeem(s *Step, text string) {
 		return
 	case l.group == nil:
 		l.recallSerial(s, ticket.Unverified(text))
+		l.recallTag(t)
 		return
 	case t != nil:
 		l.keepUnproven(t, true)

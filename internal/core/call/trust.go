@@ -44,6 +44,7 @@ type trust struct {
 	paid       bool
 
 	hasInvitation bool // see noteInvitation
+	tagAskedAgain bool // see tag.go
 	withAPI       bool // the other side of the accept is the API
 	cameLate      bool // the invitation was accepted before the home had it together with this leg
 }
@@ -95,6 +96,7 @@ func (l *leg) checked(now Time, v Verdict) {
 	} else if l.trust.permission != permitted {
 		l.permit(now, permitted)
 		l.setLimit(firstLimit(v.MaxTalk))
+		l.adoptTag(v.Tag)
 	}
 }
 
@@ -161,6 +163,7 @@ func (l *leg) askPermission(s *Step) {
 
 // askWithDetails asks a question, with the details of the call as far as the device has reported them.
 func (l *leg) askWithDetails(s *Step, c *Check) {
+	c.Tag = l.tag()
 	if d := l.own.Details; d != nil {
 		c.ChannelID, c.Video = d.ChannelID, d.Video
 	}

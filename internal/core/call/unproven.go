@@ -185,7 +185,7 @@ func (l *leg) checkedInProgress(s *Step, c *Check, v Verdict) {
 func (l *leg) readmit(s *Step, e *Envelope, v Verdict) {
 	g, u := l.group, l.group.unproven
 	if !l.may(standing.Describe) {
-		c := ticket.Charter{ID: g.ID, Caller: u.roster.Caller, Callee: u.roster.Callee}
+		c := ticket.Charter{ID: g.ID, Caller: u.roster.Caller, Callee: u.roster.Callee, Tag: u.roster.Tag}
 		c.Started = min(max(u.roster.Started, 1), startedAt(s, 0))
 		if isPlausible(s, u.roster.Serial) {
 			c.Serial = u.roster.Serial
@@ -198,6 +198,7 @@ func (l *leg) readmit(s *Step, e *Envelope, v Verdict) {
 		l.log.Enter(l.stayKey()).Place(sinceStart(&c, l.own.Stay), record.Retold)
 	}
 	l.setLimit(firstLimit(v.MaxTalk))
+	l.adoptTag(v.Tag)
 	m := e.Sync.Own.entry(e.From.Device.User)
 	m.Device, m.Status = e.From.Device.Name, ticket.Seated
 	m.Talk, m.MaxStay = 0, v.MaxStay

@@ -46,7 +46,7 @@ func (l *leg) handOver(s *Step) {
 		s.send(lookup(s.View, Envelope{From: p.address(), To: self, Sync: &Sync{
 			ID: l.id, Side: opposite(l.side), Version: p.version, Seen: l.version, Permitted: true, Limit: l.limit,
 			Own: p.describe(s.Now), Yours: own, Away: since != 0, AwayFor: s.Now.Sub(cmp.Or(since, s.Now)),
-			Identity: l.identity, Observations: l.shareLog(s.Now),
+			Identity: l.identity, TagAskedAgain: l.trust.tagAskedAgain, Observations: l.shareLog(s.Now),
 		}}))
 	}
 }

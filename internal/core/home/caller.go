@@ -96,6 +96,7 @@ func (v *Invitation) send(now Time, call *protocol.Call, profile invitation.Prof
 		Important:      call.Important,
 		Video:          call.Video,
 		MaxTalkSeconds: call.MaxTalkSeconds,
+		Tag:            call.Tag,
 		Conference:     call.Conference,
 		Profile:        profile,
 		Adds:           call.Adds,

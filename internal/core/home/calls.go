@@ -69,6 +69,25 @@ func (h *Home) ChannelOf(id invitation.ID, side invitation.Side, peer invitation
 	return "", false
 }
 
+// TagOf returns the tag of an invitation between the home's device and peer, or "". askedAgain is set if the device has
+// resumed its send here, so that may-invite may have given the invitation another tag before.
+func (h *Home) TagOf(id invitation.ID, side invitation.Side, peer invitation.User) (tag string, askedAgain bool) {
+	if side == invitation.Caller {
+		if i, known := h.findOutgoing(id); known && h.outgoing[i].sentTo == peer {
+			return h.outgoing[i].tag, h.outgoing[i].resumed
+		}
+		return "", false
+	}
+	terms := h.unopenedTerms(id)
+	if c := h.find(id); c != nil && c.facts.Invite != nil {
+		terms = c.facts.Invite
+	}
+	if terms == nil || terms.Caller != peer {
+		return "", false
+	}
+	return terms.Tag, false
+}
+
 // Acceptance says whether both sides have agreed on the accept of an invitation, and who the other side is.
 type Acceptance uint8
 

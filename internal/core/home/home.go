@@ -66,12 +66,14 @@ type outgoing struct {
 	callee    invitation.User // set if this home has counted the send, until [Home.OpenCall]
 	sentTo    invitation.User // set together with sent
 	channelID string          // set together with sent
+	tag       string          // set together with sent
 	live      bool            // see [ToHome.Live]
 	awaitsEnd bool            // see [ToHome.AwaitsEnd]
 	// reportedOnly is set if the record was made for a report of an outcome. No send was needed to create such a record,
 	// so it counts toward the home's limit of records until the invitation is removed.
 	reportedOnly   bool
 	sent           bool // the device has sent or resumed the invitation, and has not only named it in a report
+	resumed        bool // the device has first sent the invitation to another node
 	accepted       Acceptance
 	byAPI          bool   // it counts toward the limits of the API
 	maxTalkSeconds uint32 // see [Home.MaxTalk]

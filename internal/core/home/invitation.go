@@ -192,6 +192,7 @@ func (v *Invitation) merge(theirs facts.Facts) {
 	if bringsTerms && f.CallerEnd != invitation.LocalIdle {
 		v.endedFirst = true
 	}
+	v.restoreTag(theirs.Invite)
 	place := f.Caller
 	if f.Merge(&theirs) {
 		v.retry = retry{}
@@ -199,6 +200,20 @@ func (v *Invitation) merge(theirs facts.Facts) {
 	f.Caller = place
 	for _, name := range f.Trim(maxRecipients(v.config), "") {
 		v.informed.remove(name)
+	}
+}
+
+// restoreTag gives a resumed invitation the tag with which it has reached the callee. The node has asked may-invite
+// again about the resumed send, and may have got another tag. first may be nil.
+func (v *Invitation) restoreTag(first *protocol.Terms) {
+	own := v.facts.Invite
+	if v.sentHere || own == nil || first == nil {
+		return
+	}
+	if first.Tag != "" && first.Tag != own.Tag && own.Repeats(first) {
+		restored := *own
+		restored.Tag = first.Tag
+		v.facts.Invite = &restored
 	}
 }
 

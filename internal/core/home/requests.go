@@ -174,6 +174,7 @@ func (h *Home) forward(s *Step, id invitation.ID, up *protocol.Up, counted bool)
 	if up.Call != nil && up.Call.Request == protocol.Send && !h.outgoing[i].sent {
 		h.outgoing[i].sent = true
 		h.outgoing[i].sentTo, h.outgoing[i].channelID = up.Call.Callee, up.Call.ChannelID
+		h.outgoing[i].tag, h.outgoing[i].resumed = up.Call.Tag, up.Call.Resumed != nil
 	}
 	if counted {
 		h.outgoing[i].callee, h.outgoing[i].maxTalkSeconds = up.Call.Callee, up.Call.MaxTalkSeconds

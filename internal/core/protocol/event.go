@@ -18,6 +18,7 @@ type Event struct {
 	Callee       invitation.User
 	CalleeDevice invitation.Device // close, ended, caller_offline: the device that answered; "" if none did
 	ChannelID    string
+	Tag          string // see [invitation.Decision.Tag]
 	Group        string // the group of the invitation; "": none
 	Content      string // "" if the deployment omits it from events
 	Response     string // ended; like Content, "" if the deployment omits it

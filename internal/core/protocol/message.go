@@ -51,6 +51,7 @@ type Call struct {
 	Video          bool
 	Conference     bool               // all callees of the group may join
 	MaxTalkSeconds uint32             // the time limit of the call that follows; only the node sets it; 0: none
+	Tag            string             // see [invitation.Decision.Tag]; only the node sets it
 	Profile        invitation.Profile // replaces the profile of the login; only a back end may set it
 	Adds           *Addition          // nil: the invitation does not lead into a group call
 	Resumed        *Resumed           // set if the device repeats the send; nil: first send

@@ -18,6 +18,7 @@ type Terms struct {
 	Video          bool
 	Conference     bool               // all callees of the group may join
 	MaxTalkSeconds uint32             // the time limit of the call that follows; 0: none
+	Tag            string             // see [invitation.Decision.Tag]; it must not reach a device
 	Profile        invitation.Profile // the caller's
 	Adds           *Addition          // nil: the invitation does not lead into a group call
 }

@@ -118,7 +118,7 @@ func (s *Source) Happened(kind invitation.EventKind, stage homes.Stage, final bo
 		Callee:       terms.Callee, CalleeDevice: v.Chosen, ChannelID: terms.ChannelID, Group: terms.Group,
 		Recovered: stage.Recovered, CallerProfile: terms.Profile, CalleeProfile: v.CalleeProfile,
 		Video: terms.Video, Separate: terms.Separate(), Interrupts: terms.Important, Team: outcomes.IsTeam(terms),
-		ReturnReason: terms.Adds.Adder().Returned.Reason,
+		ReturnReason: terms.Adds.Adder().Returned.Reason, Tag: terms.Tag,
 	}
 	if s.config.Events.Content {
 		e.Content = terms.Content
@@ -178,7 +178,7 @@ func (s *Source) callEvent(c *call.Ended) *protocol.Event {
 		Kind: invitation.EventCallEnded, ID: c.ID, At: s.config.WallClock().UnixMicro(),
 		Caller: c.Caller.User, CallerDevice: c.Caller.Name, Callee: c.Callee.User, CalleeDevice: c.Callee.Name,
 		CallEnd: s.shownEnd(c.End), OneSided: c.OneSided, Backing: c.Backing, Recovered: c.Recovered,
-		Serial: c.Serial, ChannelID: c.ChannelID,
+		Serial: c.Serial, ChannelID: c.ChannelID, Tag: c.Tag,
 		Estimated: c.Estimated, Correction: c.Correction, Unconfirmed: c.Unconfirmed, Media: c.Media,
 		CallerQuality: c.CallerQuality, CalleeQuality: c.CalleeQuality,
 		CallerMediaTime: c.CallerMediaTime, CalleeMediaTime: c.CalleeMediaTime,
@@ -200,7 +200,7 @@ func (s *Source) memberEvent(m *call.MemberEvent) *protocol.Event {
 	c := &m.Call
 	e := &protocol.Event{
 		Kind: invitation.EventMemberJoined, ID: c.ID, At: s.config.WallClock().UnixMicro(), Caller: c.Caller,
-		Callee: c.Callee, ChannelID: c.ChannelID, Video: c.Video, Serial: c.Serial,
+		Callee: c.Callee, ChannelID: c.ChannelID, Video: c.Video, Serial: c.Serial, Tag: c.Tag,
 		GroupCall: &protocol.GroupCall{ID: c.ID, Caller: c.Caller, Callee: c.Callee},
 		Member: &protocol.MemberChange{
 			User: m.Member.User, Device: m.Member.Name, Name: m.Name, Stay: m.Stay, Invitation: m.Invitation,

@@ -52,7 +52,7 @@ func questionsFor(main invitation.Question) []invitation.Question {
 		if user != main.Caller || other != main.Callee {
 			all = append(all, invitation.Question{
 				Caller: user, Callee: other, Purpose: invitation.PurposeMeet,
-				ChannelID: main.ChannelID, Video: main.Video, ByAPI: main.ByAPI,
+				ChannelID: main.ChannelID, Video: main.Video, ByAPI: main.ByAPI, Tag: main.Tag,
 			})
 		}
 	}

@@ -87,6 +87,7 @@ type question struct {
 	Group      string             `json:"group,omitempty"`
 	Returned   bool               `json:"returned,omitempty"`
 	ByAPI      bool               `json:"by_api,omitempty"`
+	Tag        string             `json:"tag,omitempty"`
 }
 
 // group is the call to which the caller wants to add the callee.
@@ -100,7 +101,7 @@ func questionOf(about invitation.Question) question {
 	q := question{
 		Caller: about.Caller, Callee: about.Callee, InProgress: about.InProgress, Entering: about.Entering,
 		Purpose: about.Purpose, Device: about.Device, ChannelID: about.ChannelID, Video: about.Video, ByAPI: about.ByAPI,
-		Returned: about.Returned, Group: about.Group, Session: about.Session,
+		Returned: about.Returned, Group: about.Group, Session: about.Session, Tag: about.Tag,
 	}
 	if about.Purpose != "" { // the questions of MayInvite have only the two users
 		q.Pairs = new([][2]invitation.User{})
@@ -120,12 +121,15 @@ func questionOf(about invitation.Question) question {
 	return q
 }
 
-// MayInvite is [Backend.Decide] for gateway.Config.MayInvite. It cannot pass a time limit or places on, so it refuses a
-// call that has them. Its questions have only the two users.
+// MayInvite is [Backend.Decide] for gateway.Config.MayInvite. It cannot pass a time limit, a tag or places on, so it
+// refuses a call that has them. Its questions have only the two users.
 func (b *Backend) MayInvite(ctx context.Context, caller, callee invitation.User) (bool, error) {
 	d, err := b.Decide(ctx, invitation.Question{Caller: caller, Callee: callee})
 	if d.MaxTalk != 0 {
 		return false, &invitation.Refusal{Message: "max_talk_ms needs a node with Config.Decide instead of MayInvite"}
+	}
+	if d.Tag != "" {
+		return false, &invitation.Refusal{Message: "tag needs a node with Config.Decide instead of MayInvite"}
 	}
 	if d.Places != (invitation.Places{}) {
 		return false, &invitation.Refusal{Message: "call_places needs a node with Config.Decide instead of MayInvite"}

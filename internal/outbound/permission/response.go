@@ -23,6 +23,7 @@ type answer struct {
 	maxTalk time.Duration
 	maxStay time.Duration
 	places  invitation.Places
+	tag     string
 	unknown string // the quoted name of a field that no answer has, or ""
 }
 
@@ -31,7 +32,7 @@ func (a answer) verdict() (invitation.Decision, error) {
 	if !a.allow && (a.cause != "" || a.message != "") {
 		return invitation.Decision{}, &invitation.Refusal{Cause: a.cause, Message: a.message}
 	}
-	return invitation.Decision{Allow: a.allow, MaxTalk: a.maxTalk, MaxStay: a.maxStay, Places: a.places}, nil
+	return invitation.Decision{Allow: a.allow, MaxTalk: a.maxTalk, MaxStay: a.maxStay, Places: a.places, Tag: a.tag}, nil
 }
 
 // read reads and parses a response. A response that allows the call must be well-formed and have a 2xx status. A
@@ -62,7 +63,7 @@ func read(response *http.Response) (answer, error) {
 		message := "the answer of may-invite has the unknown field " + b.unknown + ": want only " + knownFields
 		return answer{message: message, unknown: b.unknown}, nil
 	}
-	return answer{allow: true, maxTalk: b.maxTalk, maxStay: b.maxStay, places: b.places}, nil
+	return answer{allow: true, maxTalk: b.maxTalk, maxStay: b.maxStay, places: b.places, tag: b.tag}, nil
 }
 
 // body has what [scan] has found in a response.
@@ -73,9 +74,10 @@ type body struct {
 	maxTalk        time.Duration
 	maxStay        time.Duration
 	places         invitation.Places
+	tag            string
 }
 
-const knownFields = "allow, cause, message, max_talk_ms, max_stay_ms and call_places"
+const knownFields = "allow, cause, message, max_talk_ms, max_stay_ms, tag and call_places"
 
 // scan reads the fields of a JSON object up to the first error. It skips a cause or a message that is not a string.
 func scan(text []byte) (b body) {
@@ -102,6 +104,8 @@ func scan(text []byte) (b body) {
 			b.maxTalk = limitOf(value)
 		case "max_stay_ms":
 			b.maxStay = limitOf(value)
+		case "tag":
+			b.tag = tagOf(value)
 		case "call_places":
 			b.places = placesOf(value)
 		default:
@@ -127,6 +131,18 @@ func limitOf(value any) time.Duration {
 		return invalidLimit
 	}
 	return time.Duration(min(math.Ceil(ms), float64(invitation.MaxTimeLimit.Milliseconds()))) * time.Millisecond
+}
+
+// invalidTag is not UTF-8, so it refuses the call.
+const invalidTag = "\xff"
+
+// tagOf converts the value of a tag. A number is invalid, because JSON does not keep the digits of a large one.
+func tagOf(value any) string {
+	tag, isText := value.(string)
+	if !isText && value != nil {
+		return invalidTag
+	}
+	return tag
 }
 
 // placesOf converts the value of call_places. A malformed value has a negative Max, which refuses the call.

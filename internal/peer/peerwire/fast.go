@@ -109,7 +109,7 @@ func factsAreUTF8(f *peerpb.Facts) bool {
 	if t := f.GetInvite(); t != nil &&
 		!allUTF8(t.GetCaller(), t.GetCallerDevice(), t.GetCallee(), t.GetContent(), t.GetChannelId(), t.GetGroup(),
 			t.GetCallerName(), t.GetCallerPicture(), t.GetAdder().GetDevice(), t.GetAdder().GetReturnedFrom(),
-			t.GetAdder().GetReturnReason(), t.GetAdder().GetReturnedFromName()) {
+			t.GetAdder().GetReturnReason(), t.GetAdder().GetReturnedFromName(), t.GetTag()) {
 		return false
 	}
 	return allUTF8(f.GetCaller().GetNode().GetName(), f.GetConfirmed(), f.GetDecision().GetAnswerer())
@@ -146,7 +146,7 @@ func legSyncIsUTF8(s *peerpb.LegSync) bool {
 		}
 	}
 	return seatIsUTF8(s.GetOwn()) && seatIsUTF8(s.GetYours()) && groupIsUTF8(s.GetGroup()) &&
-		allUTF8(s.GetEnd().GetText(), s.GetYourEnd().GetText(), s.GetChannelId())
+		allUTF8(s.GetEnd().GetText(), s.GetYourEnd().GetText(), s.GetChannelId(), s.GetTag())
 }
 
 func seatIsUTF8(s *peerpb.CallSeat) bool {
@@ -159,7 +159,7 @@ func groupIsUTF8(g *peerpb.CallGroup) bool {
 			return false
 		}
 	}
-	return allUTF8(g.GetCaller(), g.GetCallee(), g.GetChannelId())
+	return allUTF8(g.GetCaller(), g.GetCallee(), g.GetChannelId(), g.GetTag())
 }
 
 func allUTF8(texts ...string) bool {

@@ -226,6 +226,9 @@ func bodies() map[string]body {
 		"outcomes_replied": {outcomeList(repliedOutcomes), repliedOutcomes, func(m proto.Message) (any, error) {
 			return decodeOutcomeList(m.(*peerpb.Outcomes))
 		}},
+		"outcomes_tagged": {outcomeList(taggedOutcomes), taggedOutcomes, func(m proto.Message) (any, error) {
+			return decodeOutcomeList(m.(*peerpb.Outcomes))
+		}},
 		"outcomes_rung": {outcomeList(rungOutcomes), rungOutcomes, func(m proto.Message) (any, error) {
 			return decodeOutcomeList(m.(*peerpb.Outcomes))
 		}},

@@ -17,7 +17,7 @@ func groupMessage(g *ticket.Group) *peerpb.CallGroup {
 	p := &peerpb.CallGroup{
 		CallId: idBytes(g.ID), Caller: string(g.Caller), Callee: string(g.Callee), StartedMs: g.Started, Video: g.Video,
 		ChannelId: g.ChannelID, Detailed: g.Detailed, Earlier: tallyMessage(g.Earlier), Rebuilt: g.Rebuilt,
-		Observations: []byte(g.Observations), Serial: g.Serial,
+		Observations: []byte(g.Observations), Serial: g.Serial, Tag: g.Tag,
 	}
 	for i := range g.Members {
 		m := &g.Members[i]
@@ -59,7 +59,7 @@ func groupOf(p *peerpb.CallGroup) (ticket.Group, error) {
 	id, err := parseID(p.GetCallId())
 	g := ticket.Group{Charter: ticket.Charter{
 		ID: id, Caller: invitation.User(p.GetCaller()), Callee: invitation.User(p.GetCallee()), Started: p.GetStartedMs(),
-		Video: p.GetVideo(), ChannelID: p.GetChannelId(), Serial: p.GetSerial(),
+		Video: p.GetVideo(), ChannelID: p.GetChannelId(), Serial: p.GetSerial(), Tag: p.GetTag(),
 	}}
 	g.Detailed, g.Earlier = p.GetDetailed(), tallyOf(p.GetEarlier())
 	g.Rebuilt, g.Observations = p.GetRebuilt(), string(p.GetObservations())

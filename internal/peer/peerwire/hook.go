@@ -16,7 +16,7 @@ func EncodeQuestion(request uint64, q *invitation.Question) (*peerpb.HookQuestio
 	return &peerpb.HookQuestion{
 		Group:   q.Group,
 		Request: request, Id: q.ID[:], Caller: string(q.Caller), Callee: string(q.Callee), ChannelId: q.ChannelID,
-		Video: q.Video, Roster: roster,
+		Video: q.Video, Roster: roster, Tag: q.Tag,
 	}, err
 }
 
@@ -33,7 +33,7 @@ func DecodeQuestion(p *peerpb.HookQuestion) (invitation.Question, error) {
 	return invitation.Question{
 		Purpose: purpose, ID: invitation.ID(p.GetId()), Device: invitation.Agent, ByAPI: true,
 		Caller: invitation.User(p.GetCaller()), Callee: invitation.User(p.GetCallee()), ChannelID: p.GetChannelId(),
-		Video: p.GetVideo(), Call: roster, Group: p.GetGroup(),
+		Video: p.GetVideo(), Call: roster, Group: p.GetGroup(), Tag: p.GetTag(),
 	}, nil
 }
 
@@ -46,7 +46,10 @@ func EncodeDecision(d invitation.Decision, err error) *peerpb.HookAnswer {
 	if err != nil {
 		return &peerpb.HookAnswer{Failed: true, Message: valid(err.Error())}
 	}
-	return &peerpb.HookAnswer{Allow: d.Allow, MaxTalkNs: int64(d.MaxTalk), MaxStayNs: int64(d.MaxStay)}
+	return &peerpb.HookAnswer{
+		Allow: d.Allow, MaxTalkNs: int64(d.MaxTalk), MaxStayNs: int64(d.MaxStay),
+		Tag: []byte(d.Tag),
+	}
 }
 
 // DecodeDecision is the inverse of [EncodeDecision].
@@ -59,5 +62,6 @@ func DecodeDecision(p *peerpb.HookAnswer) (invitation.Decision, error) {
 	}
 	return invitation.Decision{
 		Allow: p.GetAllow(), MaxTalk: time.Duration(p.GetMaxTalkNs()), MaxStay: time.Duration(p.GetMaxStayNs()),
+		Tag: string(p.GetTag()),
 	}, nil
 }

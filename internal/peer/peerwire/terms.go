@@ -26,6 +26,7 @@ func (s *termsScratch) set(t *protocol.Terms) *peerpb.Terms {
 		Video:          t.Video,
 		Conference:     t.Conference,
 		MaxTalkSeconds: t.MaxTalkSeconds,
+		Tag:            t.Tag,
 		CallerName:     t.Profile.Name,
 		CallerPicture:  t.Profile.Picture,
 	}
@@ -64,6 +65,7 @@ func terms(p *peerpb.Terms) (*protocol.Terms, error) {
 		Video:          p.GetVideo(),
 		Conference:     p.GetConference(),
 		MaxTalkSeconds: p.GetMaxTalkSeconds(),
+		Tag:            p.GetTag(),
 		Profile:        invitation.Profile{Name: p.GetCallerName(), Picture: p.GetCallerPicture()},
 		Adds:           adds,
 	}, nil

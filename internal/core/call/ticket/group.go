@@ -49,6 +49,7 @@ type Charter struct {
 	Video          bool
 	ChannelID      string
 	Serial         uint64 // see [protocol.Event.Serial]
+	Tag            string // see [invitation.Decision.Tag]
 }
 
 // Member is one user of a group call.
@@ -213,10 +214,19 @@ func (g *Group) Roster(viewer invitation.User) *invitation.Roster {
 
 // Addition returns what an invitation to the call carries.
 func (g *Group) Addition(callee invitation.User) *protocol.Addition {
-	return &protocol.Addition{
-		Roster: g.Roster(callee),
-		Seats:  string(g.appendObservations(g.appendDetails(g.appendTo(nil)))),
+	return &protocol.Addition{Roster: g.Roster(callee), Seats: g.seats()}
+}
+
+// seats returns [protocol.Addition.Seats]. Only nodes get that, so its tag is not encrypted.
+func (g *Group) seats() string {
+	b := g.appendDetails(g.appendTo(nil))
+	switch {
+	case g.Tag == "":
+		return string(g.appendObservations(b))
+	case g.Detailed:
+		b = appendTexts(b, g.Observations)
 	}
+	return string(appendTexts(b, g.Tag))
 }
 
 // LimitStay returns a copy of what an invitation to a group carries, with a limit for the stay of its callee.
@@ -235,7 +245,10 @@ func LimitStay(a *protocol.Addition, callee invitation.User, limit time.Duration
 func ParseGroup(seats string) *Group {
 	r := reader{rest: []byte(seats)}
 	g := r.group()
-	if r.details(g); r.failed {
+	if r.details(g); len(r.rest) > 0 {
+		g.Tag = r.text()
+	}
+	if r.failed {
 		return nil
 	}
 	return g

@@ -58,7 +58,7 @@ func (r *reader) group() *Group {
 
 // appendDetails appends what nodes of earlier releases do not know. It must come last, because they ignore the rest.
 func (g *Group) appendDetails(b []byte) []byte {
-	if !g.Detailed && g.GuestStay == 0 && g.Serial == 0 {
+	if !g.Detailed && g.GuestStay == 0 && g.Serial == 0 && g.Tag == "" {
 		return b
 	}
 	b = appendNumbers(g.Earlier.appendTo(b), bit(g.Detailed)|bit(g.Rebuilt)<<1|g.Serial<<2, milliseconds(g.GuestStay))

@@ -60,21 +60,19 @@ func packRings(rings []Ring, room int) (plain []byte) {
 	return plain
 }
 
-// appendRings appends the rings for which the ticket has room. It must follow appendObservations.
-func (t *Ticket) appendRings(b, key []byte) []byte {
-	plain := packRings(t.Rings, min(ringBudget, maxWithRings-len(b)))
-	if len(plain) == 0 || !t.Group.Detailed {
-		return b
-	}
-	if t.Group.Observations == "" { // appendObservations has written nothing
-		b = appendTexts(b, "")
+// sealRings encrypts the rings for which there is room. It returns "" if there are none.
+func sealRings(rings []Ring, key []byte, room int) string {
+	plain := packRings(rings, min(ringBudget, room))
+	if len(plain) == 0 {
+		return ""
 	}
 	// The IV is derived from the text, as in SIV mode, because this package has no source of randomness.
 	iv := derive(key, "ringfleet ring iv", plain)[:aes.BlockSize]
-	return appendTexts(b, string(iv)+string(crypt(key, iv, plain)))
+	return string(iv) + string(crypt(key, iv, plain))
 }
 
-func (r *reader) rings(key []byte) (all []Ring) {
+// decrypted reads a text that consists of an IV and encrypted bytes. It returns nil if there is none, or if key is nil.
+func (r *reader) decrypted(key []byte) []byte {
 	if key == nil || len(r.rest) == 0 {
 		return nil
 	}
@@ -82,7 +80,11 @@ func (r *reader) rings(key []byte) (all []Ring) {
 	if len(sealed) < aes.BlockSize {
 		return nil
 	}
-	plain := reader{rest: crypt(key, sealed[:aes.BlockSize], sealed[aes.BlockSize:])}
+	return crypt(key, sealed[:aes.BlockSize], sealed[aes.BlockSize:])
+}
+
+func (r *reader) rings(key []byte) (all []Ring) {
+	plain := reader{rest: r.decrypted(key)}
 	for len(plain.rest) > 0 {
 		var ring Ring
 		copy(ring.ID[:], plain.text())

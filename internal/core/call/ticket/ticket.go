@@ -1,5 +1,5 @@
 // Package ticket signs and checks the copy of a call that a device carries from one node to the next. A ticket is not
-// encrypted, except for its rings. The rest has nothing that its device may not know.
+// encrypted, except for its rings and its tag. The rest has nothing that its device may not know.
 //
 // A ticket is the base64 of its content and of 16 bytes of HMAC-SHA256. Nodes of different releases read each other's
 // tickets, so a later release may only append to the content.
@@ -48,6 +48,7 @@ type Ticket struct {
 type Identity struct {
 	Serial    uint64 // see [Charter]
 	ChannelID string
+	Tag       string // see [invitation.Decision.Tag]
 }
 
 // Seat is the seat of another user.
@@ -82,21 +83,39 @@ func (t *Ticket) appendTo(b, key []byte) []byte {
 	}
 	if t.Identity != (Identity{}) || t.Unpaired != "" {
 		b = appendNumbers(appendTexts(b, t.Marks, t.Identity.ChannelID, string(t.Unpaired)), t.Identity.Serial)
+		b = appendTag(b, key, t.Identity.Tag)
 	} else if t.Marks != "" {
 		b = appendTexts(b, t.Marks)
 	}
 	if t.Group != nil {
-		b = appendNumbers(t.Group.appendTo(b), bit(t.Arrived))
-		detailed := t.Group.appendDetails(b)
-		for _, longer := range [][]byte{detailed, t.Group.appendObservations(detailed)} {
-			if !fits(len(longer)) { // only very many stays with long user ids leave no room for all parts
-				return b
-			}
-			b = longer
-		}
-		b = t.appendRings(b, key)
+		b = t.appendGroup(b, key)
 	}
 	return b
+}
+
+// appendGroup appends the parts of a group call. Only very many stays with long user ids leave no room for all of them.
+func (t *Ticket) appendGroup(b, key []byte) []byte {
+	g, reserved := t.Group, 0
+	if g.Tag != "" {
+		reserved = maxSealedTag
+	}
+	b = appendNumbers(g.appendTo(b), bit(t.Arrived))
+	detailed := g.appendDetails(b)
+	if !fits(len(detailed) + reserved) {
+		return b
+	}
+	b = detailed
+	rings := ""
+	if observed := g.appendObservations(detailed); g.Detailed && fits(len(observed)+reserved) {
+		b, rings = observed, sealRings(t.Rings, key, maxWithRings-len(observed)-reserved)
+	}
+	if rings == "" && g.Tag == "" {
+		return b
+	}
+	if g.Detailed && len(b) == len(detailed) { // the place of the observations
+		b = appendTexts(b, "")
+	}
+	return appendTag(appendTexts(b, rings), key, g.Tag)
 }
 
 // fits reports whether a ticket can have content of this size.
@@ -132,7 +151,7 @@ func split(text string) (content, mac []byte) {
 	return b[:len(b)-macSize], b[len(b)-macSize:]
 }
 
-// parse leaves out the rings if key is nil.
+// parse leaves out the rings and the tag if key is nil.
 func parse(content, key []byte) *Ticket {
 	r := reader{rest: content}
 	t := &Ticket{
@@ -149,8 +168,10 @@ func parse(content, key []byte) *Ticket {
 		t.Group, t.Arrived = r.group(), r.number() != 0
 		r.details(t.Group)
 		t.Rings = r.rings(key)
+		t.Group.Tag = r.tag(key)
 	} else {
 		r.restOfPair(t)
+		t.Identity.Tag = r.tag(key)
 	}
 	if r.failed {
 		return nil

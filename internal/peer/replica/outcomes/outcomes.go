@@ -20,6 +20,7 @@ type Outcome struct {
 	Callee       invitation.User
 	CalleeDevice invitation.Device // the device that answered
 	ChannelID    string
+	Tag          string // see [invitation.Decision.Tag]
 	Group        string // of a call to several users; "": none
 	Outcome      invitation.Outcome
 	Local        invitation.LocalState
@@ -60,7 +61,7 @@ func Of(user invitation.User, v *protocol.View, sent, now time.Time) Outcome {
 		ID: v.Terms.ID, Side: invitation.Callee, Caller: v.Terms.Caller, CallerDevice: v.Terms.CallerDevice(),
 		Callee:       v.Terms.Callee,
 		CalleeDevice: v.Chosen, ChannelID: v.Terms.ChannelID, Group: v.Terms.Group, Outcome: v.Outcome, Sent: micro(sent),
-		Ended: micro(now), Unattended: v.Unattended, Video: v.Terms.Video,
+		Ended: micro(now), Unattended: v.Unattended, Video: v.Terms.Video, Tag: v.Terms.Tag,
 		CallerProfile: v.Terms.Profile, CalleeProfile: v.CalleeProfile, Team: IsTeam(v.Terms), Roster: RosterOf(v.Terms),
 	}
 	if user == v.Terms.Caller {
