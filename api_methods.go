@@ -99,6 +99,14 @@ func (a API) HangUp(
 	return a.CallServiceClient.HangUp(ctx, request)
 }
 
+// EndCalls ends the calls of a user that have an id or a tag, at any stage: while may-invite decides, while they ring,
+// and after the answer. A group call ends for all its members. It is not an error if there is none. Scope call.
+func (a API) EndCalls(
+	ctx context.Context, request *connect.Request[apipb.EndCallsRequest],
+) (*connect.Response[apipb.EndCallsResponse], error) {
+	return a.CallServiceClient.EndCalls(ctx, request)
+}
+
 // SetCallLimit sets, changes or removes the time limit of a call. NOT_FOUND: no node has such a call of this user.
 // Scope call.
 func (a API) SetCallLimit(

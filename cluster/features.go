@@ -47,6 +47,8 @@ const (
 	FeatureRefusesUnreleased
 	// FeatureSerials says that the member keeps the serial of a call in its legs, tickets and events.
 	FeatureSerials
+	// FeatureEndCalls says that the member stops sends and invitations for the API's EndCalls.
+	FeatureEndCalls
 
 	endOfFeatures
 )

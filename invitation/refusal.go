@@ -77,6 +77,7 @@ const (
 	OutgoingLimit  Cause = "OUTGOING_LIMIT"
 	IncomingLimit  Cause = "INCOMING_LIMIT"
 	ClientLimit    Cause = "CLIENT_LIMIT"
+	EndedByBackEnd Cause = "ENDED_BY_BACK_END"
 )
 
 // The causes of a rejected message.
@@ -271,6 +272,10 @@ var Causes = []CauseRow{
 	{
 		NobodyToTransfer, "FORBIDDEN", "the user who wants to transfer the call is alone in it, and waits for a ring",
 		"add the other user instead, or wait for the answer",
+	},
+	{
+		EndedByBackEnd, "FORBIDDEN", "the back end has ended the call before it began to ring",
+		"show that the call has ended",
 	},
 	{
 		PlacesTaken, "FORBIDDEN", "the deployment allows only a number of such calls at a time, and has reached it",

@@ -103,6 +103,7 @@ type Host struct {
 	rekeyed     atomic.Pointer[call.Config] // replaces CallOptions.Config after SetTicketKeys
 	listings    listings
 	claims      claims
+	stops       stops
 	updates     updates
 	pacer       *pace.Pacer
 	moving      atomic.Int64 // see Moving
@@ -124,6 +125,7 @@ func New(options Options) *Host {
 		options: options, config: options.Session.WithDefaults(), system: options.System, halted: make(chan struct{}),
 		senders: home.NewSenders(new(sync.Mutex)), scheduling: make(chan struct{}, 1), startedAt: options.System.Now(),
 	}
+	h.stops.askedUntil.Limit = maxStops
 	h.senders.Overloaded = options.Overloaded
 	h.claims.table.Linger = h.config.Timers.Linger
 	if h.options.WallClock == nil {

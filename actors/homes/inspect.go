@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/ringfleet/ringfleet/cluster/directory"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/home"
 	"github.com/ringfleet/ringfleet/internal/sys/mono"
@@ -65,6 +66,14 @@ func (h *Host) EarlierHomes(u invitation.User) []facts.Recipient {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.table.EarlierHomes(h.Now(), u)
+}
+
+// Callers returns the invitations to a user in this node's part of the directory.
+func (h *Host) Callers(u invitation.User) []directory.Caller {
+	p := h.directory.part(u)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.table.Callers(u)
 }
 
 // BusyDevices returns the devices that refuse calls for a user in this node's part of the directory.

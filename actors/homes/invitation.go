@@ -39,6 +39,8 @@ func (h *Host) noInvitation(_ invitation.ID, msg any) {
 		_ = h.homes.TellAlways(m.Caller.Device, m)
 	case inspect[Invitation]:
 		m.reply <- nil
+	case stop:
+		m.reply <- nil
 	}
 }
 
@@ -53,6 +55,7 @@ func (a *invitationActor) Receive(c *engine.Context, msg any) {
 	switch msg := msg.(type) {
 	case *home.ToInvitation:
 		a.reportAwaited(msg)
+		a.applyEarlierStop(msg)
 		input = func(s *home.Step) { m.FromHome(s, msg) }
 	case *facts.Message:
 		input = func(s *home.Step) { m.Receive(s, msg) }
@@ -60,6 +63,8 @@ func (a *invitationActor) Receive(c *engine.Context, msg any) {
 		input = func(s *home.Step) { m.ReceiveStored(s, msg) }
 	case acknowledge:
 		input = m.Acknowledge
+	case stop:
+		a.applyStop(msg)
 	case engine.Tick:
 		if o := a.host.options.Observer; o != nil && a.timer != 0 && a.timer <= now {
 			o.Late(now.Sub(a.timer))

@@ -2,6 +2,25 @@ package directory
 
 import "github.com/ringfleet/ringfleet/invitation"
 
+// Caller is an invitation that was offered to a user. It may have ended since.
+type Caller struct {
+	ID      invitation.ID
+	Node    string // the node that has sent the last offer
+	Waiting bool   // no device of the user was connected then
+}
+
+// Callers returns the recent invitations to a user.
+func (t *Table) Callers(u invitation.User) (all []Caller) {
+	e := t.users[u].entry
+	if e == nil {
+		return nil
+	}
+	for _, c := range e.callers {
+		all = append(all, Caller{ID: c.id, Node: c.home.Node.Name(), Waiting: c.waiting})
+	}
+	return all
+}
+
 // maxLinear is the largest number of callers that are searched without an index.
 const maxLinear = 16
 

@@ -34,7 +34,7 @@ import (
 var apiCommands = map[string]struct{ least, most int }{
 	"get": {2, 3}, "send": {0, 0}, "cancel": {1, 3}, "accept": {1, 1}, "refuse": {1, 1}, "end": {1, 2}, "cluster": {0, 0},
 	"watch": {0, 0}, "drain": {1, 1}, "accept-members": {0, 0}, "hang-up": {1, 2}, "why": {1, 3},
-	"push": {2, 2}, "limit": {3, 3},
+	"push": {2, 2}, "limit": {3, 3}, "end-calls": {1, 2},
 }
 
 // The defaults of the API's commands.
@@ -57,6 +57,7 @@ type apiOptions struct {
 	key       string
 	content   string
 	channel   string
+	tag       string
 	important bool
 	name      string
 	picture   string
@@ -105,6 +106,7 @@ func parseAPI(args []string) (*apiOptions, []string, error) {
 	f.StringVar(&o.key, "key", "", "")
 	f.StringVar(&o.content, "content", "", "")
 	f.StringVar(&o.channel, "channel", "", "")
+	f.StringVar(&o.tag, "tag", "", "")
 	f.BoolVar(&o.important, "important", false, "")
 	f.StringVar(&o.name, "name", "", "")
 	f.StringVar(&o.picture, "picture", "", "")
@@ -199,11 +201,14 @@ func (o *apiOptions) validate(words []string) error {
 			"get": things, "cancel": anID + ", or \"group USER KEY\"", "hang-up": "a user, and maybe " + anID,
 			"accept": anID, "refuse": anID, "end": "a user, and maybe a device", "drain": "a node",
 			"why": "a user, or " + anID, "push": `"test USER"`, "limit": "a user, " + anID + ", and a time",
+			"end-calls": "a user, and either " + anID + " or --tag",
 		}[command])
 	case command == "get" && !slices.Contains([]string{"invitation", "user", "calls", "history", "group"}, rest[0]):
 		return fmt.Errorf("get %s: want %s", rest[0], things)
 	case command == "get" && rest[0] == "history" && rest[1] == "":
 		return errors.New(`get history: want the start of a user id, such as "acme:"`)
+	case command == "end-calls" && (len(rest) == 2) == (o.tag != ""):
+		return errors.New("end-calls: want either " + anID + " or --tag")
 	case command == "push" && rest[0] != "test":
 		return fmt.Errorf(`push %s: want "push test USER"`, rest[0])
 	case command == "send" && (o.from == "" || len(o.to) == 0 || o.key == ""):
@@ -391,6 +396,8 @@ func (c *apiClient) runCommand(ctx context.Context, words []string) error {
 		return c.limit(ctx, words[1], words[2], words[3])
 	case "hang-up":
 		return c.hangUp(ctx, words[1:])
+	case "end-calls":
+		return c.endCalls(ctx, words[1:])
 	case "end":
 		return c.end(ctx, words[1:])
 	case "cluster":

@@ -30,6 +30,23 @@ func (c *apiClient) hangUp(ctx context.Context, words []string) error {
 	return show(c, r, err, func(m *apipb.HangUpResponse) { c.callTable("HUNG UP", words[0], m.GetCalls()) })
 }
 
+// endCalls ends the calls of a user that have an id or a tag, at any stage.
+func (c *apiClient) endCalls(ctx context.Context, words []string) error {
+	request := &apipb.EndCallsRequest{User: words[0], Tag: c.options.tag, Text: c.options.response}
+	if len(words) == 2 {
+		request.InvitationId = words[1]
+	}
+	r, err := c.calls.EndCalls(ctx, connect.NewRequest(request))
+	return show(c, r, err, func(m *apipb.EndCallsResponse) {
+		for _, id := range m.GetCanceledInvitationIds() {
+			fmt.Fprintf(c.out, "canceled the invitation %s\n", printable.Text(id))
+		}
+		if len(m.GetCalls()) > 0 || len(m.GetCanceledInvitationIds()) == 0 {
+			c.callTable("HUNG UP", words[0], m.GetCalls())
+		}
+	})
+}
+
 // limit sets the time limit of a call.
 func (c *apiClient) limit(ctx context.Context, user, id, text string) error {
 	d, err := time.ParseDuration(text)

@@ -42,4 +42,15 @@ func TestGetCallsAndHangUp(t *testing.T) {
 		t.Errorf("the call has the end %+v, %v", end, err)
 	}
 	prints("^found no call of alice\n$", "hang-up", "alice")
+
+	if call, err = alice.Call(ctx, "bob", client.CallOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	prints("^found no call of alice\n$", "end-calls", "alice", "--tag", "trip-7")
+	prints("^canceled the invitation "+call.ID().String()+"\n$", "end-calls", "alice", call.ID().String())
+	for _, args := range [][]string{{"end-calls", "alice"}, {"end-calls", "alice", call.ID().String(), "--tag", "t"}} {
+		if status, _, errs := ringctl(args...); status != exitUsage {
+			t.Errorf("ringctl %v: status %d, printed %q", args, status, errs)
+		}
+	}
 }

@@ -76,6 +76,8 @@ Over the API of a node, for the whole cluster:
   ringctl get history PREFIX   the last 100 stored calls of the users whose ids start
                                with PREFIX, such as acme:
   ringctl hang-up USER [ID]    end a user's calls, or one, with --response TEXT
+  ringctl end-calls USER ID    end a call at any stage, for all its users; with
+                               --tag TAG in place of ID, the user's calls with that tag
   ringctl limit USER ID TIME   end a call TIME after its answer, such as 30m; 0: never
   ringctl end USER [DEVICE]    log a user out, on all devices or on one
   ringctl cluster              the nodes; for an operator also a store that fails,

@@ -42,6 +42,9 @@ type Backend interface {
 
 	// TrySend may reject a send before the hook is asked about it. It may block.
 	TrySend(caller invitation.User, device invitation.Device, send *protocol.Call) protocol.Answer
+	// SendEnded reports whether the back end has ended the call of a send that the hook has allowed. If the gateway passes
+	// such a send on, the backend cancels its invitation. SendEnded may block if the send has a tag.
+	SendEnded(caller invitation.User, device invitation.Device, send *protocol.Call) bool
 	// PrepareAdd returns what the invitation of a send with Adds has to carry, or why there can be no such invitation. It
 	// may block until ctx is done.
 	PrepareAdd(

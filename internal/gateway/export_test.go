@@ -26,6 +26,8 @@ func (Plain) SignOut(context.Context, uint64, invitation.User, invitation.Device
 	return errors.ErrUnsupported
 }
 
+func (Plain) SendEnded(invitation.User, invitation.Device, *protocol.Call) bool { return false }
+
 func (Plain) TrySend(invitation.User, invitation.Device, *protocol.Call) protocol.Answer {
 	return protocol.Answer{}
 }

@@ -207,10 +207,10 @@ func (l *Local) check(up *protocol.Up) protocol.Answer {
 	}
 	// The API resumes only calls that the hook has permitted, and their sends have the time limits from that answer. A
 	// rejection would leave such a call without an outcome, and a hook that hangs would delay its ring.
-	permitted := l.device == invitation.Agent && call.Resumed != nil && call.Resumed.Local != invitation.LocalIdle
+	permitted := l.device == invitation.Agent && call.Continues()
 	if permitted {
 		l.g.prepareAdd(l.user, l.device, up)
-		return protocol.Answer{}
+		return l.g.checkEnded(l.user, l.device, l.g.config.WallClock(), up)
 	}
 	return l.g.maySend(l.user, l.device, "", up)
 }

@@ -18,12 +18,23 @@ func (g *Gateway) Restricted() bool { return g.config.MayInvite != nil || g.conf
 
 // waits reports whether a request is a Send that needs maySend, which may block.
 func (g *Gateway) waits(call *protocol.Call) bool {
-	return call.Request == protocol.Send && (g.Restricted() || call.Adds != nil)
+	needsCheck := g.Restricted() || call.Adds != nil || call.Tag != ""
+	return call.Request == protocol.Send && needsCheck
 }
 
-// maySend returns the answer to a Send; its Error is OK if the Send may go on. It adds the call's time limit, its tag
-// and its members to up.
+// maySend returns the answer to a Send; its Error is OK if the Send may go on.
 func (g *Gateway) maySend(
+	caller invitation.User, device invitation.Device, session string, up *protocol.Up,
+) protocol.Answer {
+	began := g.config.WallClock()
+	if a := g.askAboutSend(caller, device, session, up); a.Error != invitation.OK {
+		return a
+	}
+	return g.checkEnded(caller, device, began, up)
+}
+
+// askAboutSend returns the hook's answer to a Send. It adds the call's time limit, its tag and its members to up.
+func (g *Gateway) askAboutSend(
 	caller invitation.User, device invitation.Device, session string, up *protocol.Up,
 ) protocol.Answer {
 	opens := up.Call.Adds != nil && up.Call.Adds.Open // prepareAdd replaces Adds

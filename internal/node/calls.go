@@ -102,6 +102,11 @@ func (b backend) PrepareAdd(
 	return a, why
 }
 
+// SendEnded implements gateway.Backend.
+func (b backend) SendEnded(user invitation.User, device invitation.Device, send *protocol.Call) bool {
+	return b.node.users.SendEnded(b.node.running, facts.Device{User: user, Name: device}, send)
+}
+
 func (n *Node) ongoingCalls(ctx context.Context, user invitation.User) ([]invitation.OngoingCall, error) {
 	return n.users.OngoingCalls(ctx, user)
 }

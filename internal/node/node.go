@@ -289,7 +289,7 @@ func (n *Node) connect() {
 		Self: c.Name, Homes: n.homes, Peers: n.peers, Remote: n.remote, Outcomes: store, WallClock: c.WallClock,
 		Grace: c.Session.Timers.Grace, CallGrace: c.CallGrace, Linger: c.Session.Timers.Linger, Replicas: n.replicas,
 		Locations: users.NewLocations(c.Name, c.Session.Timers.Grace, n.replicas), Orders: n.orders,
-		HasRooms: c.LiveKit != nil, DoNotDisturb: n.doNotDisturb.Busy,
+		HasRooms: c.LiveKit != nil, DoNotDisturb: n.doNotDisturb.Busy, Timers: c.Session.WithDefaults().Timers,
 	}
 	n.users.Register()
 	n.rooms = livekit.Start(livekit.Config{

@@ -2404,6 +2404,135 @@ func (x *HangUpResponse) GetCalls() []*Call {
 	return nil
 }
 
+// EndCallsRequest names a user, and either one call or a tag.
+type EndCallsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The caller or the callee.
+	User string `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	// The invitation's id or uuid, but not its call_uuid, or the id of a group call.
+	InvitationId string `protobuf:"bytes,2,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
+	// The request ends the calls with this tag, unless may-invite is asked about them after the request.
+	Tag string `protobuf:"bytes,3,opt,name=tag,proto3" json:"tag,omitempty"`
+	// For the apps of a call that was answered, at most 256 bytes.
+	Text          string `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EndCallsRequest) Reset() {
+	*x = EndCallsRequest{}
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EndCallsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EndCallsRequest) ProtoMessage() {}
+
+func (x *EndCallsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EndCallsRequest.ProtoReflect.Descriptor instead.
+func (*EndCallsRequest) Descriptor() ([]byte, []int) {
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *EndCallsRequest) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *EndCallsRequest) GetInvitationId() string {
+	if x != nil {
+		return x.InvitationId
+	}
+	return ""
+}
+
+func (x *EndCallsRequest) GetTag() string {
+	if x != nil {
+		return x.Tag
+	}
+	return ""
+}
+
+func (x *EndCallsRequest) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+// EndCallsResponse has what this request has ended. It does not list a call that was still being decided, or whose node
+// was lost, although that call ends, too.
+type EndCallsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The calls that had been answered, as they were before.
+	Calls []*Call `protobuf:"bytes,1,rep,name=calls,proto3" json:"calls,omitempty"`
+	// The invitations that had not been answered.
+	CanceledInvitationIds []string `protobuf:"bytes,2,rep,name=canceled_invitation_ids,json=canceledInvitationIds,proto3" json:"canceled_invitation_ids,omitempty"`
+	unknownFields         protoimpl.UnknownFields
+	sizeCache             protoimpl.SizeCache
+}
+
+func (x *EndCallsResponse) Reset() {
+	*x = EndCallsResponse{}
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EndCallsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EndCallsResponse) ProtoMessage() {}
+
+func (x *EndCallsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EndCallsResponse.ProtoReflect.Descriptor instead.
+func (*EndCallsResponse) Descriptor() ([]byte, []int) {
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *EndCallsResponse) GetCalls() []*Call {
+	if x != nil {
+		return x.Calls
+	}
+	return nil
+}
+
+func (x *EndCallsResponse) GetCanceledInvitationIds() []string {
+	if x != nil {
+		return x.CanceledInvitationIds
+	}
+	return nil
+}
+
 // SetCallLimitRequest names a call and its new time limit.
 type SetCallLimitRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2420,7 +2549,7 @@ type SetCallLimitRequest struct {
 
 func (x *SetCallLimitRequest) Reset() {
 	*x = SetCallLimitRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[28]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2432,7 +2561,7 @@ func (x *SetCallLimitRequest) String() string {
 func (*SetCallLimitRequest) ProtoMessage() {}
 
 func (x *SetCallLimitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[28]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2445,7 +2574,7 @@ func (x *SetCallLimitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetCallLimitRequest.ProtoReflect.Descriptor instead.
 func (*SetCallLimitRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{28}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *SetCallLimitRequest) GetUser() string {
@@ -2479,7 +2608,7 @@ type SetCallLimitResponse struct {
 
 func (x *SetCallLimitResponse) Reset() {
 	*x = SetCallLimitResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[29]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2491,7 +2620,7 @@ func (x *SetCallLimitResponse) String() string {
 func (*SetCallLimitResponse) ProtoMessage() {}
 
 func (x *SetCallLimitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[29]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2504,7 +2633,7 @@ func (x *SetCallLimitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetCallLimitResponse.ProtoReflect.Descriptor instead.
 func (*SetCallLimitResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{29}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *SetCallLimitResponse) GetCall() *Call {
@@ -2527,7 +2656,7 @@ type ListMembersRequest struct {
 
 func (x *ListMembersRequest) Reset() {
 	*x = ListMembersRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[30]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2539,7 +2668,7 @@ func (x *ListMembersRequest) String() string {
 func (*ListMembersRequest) ProtoMessage() {}
 
 func (x *ListMembersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[30]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2552,7 +2681,7 @@ func (x *ListMembersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMembersRequest.ProtoReflect.Descriptor instead.
 func (*ListMembersRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{30}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ListMembersRequest) GetUser() string {
@@ -2586,7 +2715,7 @@ type ListMembersResponse struct {
 
 func (x *ListMembersResponse) Reset() {
 	*x = ListMembersResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[31]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2598,7 +2727,7 @@ func (x *ListMembersResponse) String() string {
 func (*ListMembersResponse) ProtoMessage() {}
 
 func (x *ListMembersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[31]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2611,7 +2740,7 @@ func (x *ListMembersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMembersResponse.ProtoReflect.Descriptor instead.
 func (*ListMembersResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{31}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ListMembersResponse) GetCallId() string {
@@ -2661,7 +2790,7 @@ type MemberStatus struct {
 
 func (x *MemberStatus) Reset() {
 	*x = MemberStatus{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[32]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2673,7 +2802,7 @@ func (x *MemberStatus) String() string {
 func (*MemberStatus) ProtoMessage() {}
 
 func (x *MemberStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[32]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2686,7 +2815,7 @@ func (x *MemberStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberStatus.ProtoReflect.Descriptor instead.
 func (*MemberStatus) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{32}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *MemberStatus) GetUser() string {
@@ -2754,7 +2883,7 @@ type AddMemberRequest struct {
 
 func (x *AddMemberRequest) Reset() {
 	*x = AddMemberRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[33]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2766,7 +2895,7 @@ func (x *AddMemberRequest) String() string {
 func (*AddMemberRequest) ProtoMessage() {}
 
 func (x *AddMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[33]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2779,7 +2908,7 @@ func (x *AddMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddMemberRequest.ProtoReflect.Descriptor instead.
 func (*AddMemberRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{33}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *AddMemberRequest) GetUser() string {
@@ -2841,7 +2970,7 @@ type AddMemberResponse struct {
 
 func (x *AddMemberResponse) Reset() {
 	*x = AddMemberResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[34]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2853,7 +2982,7 @@ func (x *AddMemberResponse) String() string {
 func (*AddMemberResponse) ProtoMessage() {}
 
 func (x *AddMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[34]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2866,7 +2995,7 @@ func (x *AddMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddMemberResponse.ProtoReflect.Descriptor instead.
 func (*AddMemberResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{34}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *AddMemberResponse) GetInvitation() *Invitation {
@@ -2893,7 +3022,7 @@ type RemoveMemberRequest struct {
 
 func (x *RemoveMemberRequest) Reset() {
 	*x = RemoveMemberRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[35]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2905,7 +3034,7 @@ func (x *RemoveMemberRequest) String() string {
 func (*RemoveMemberRequest) ProtoMessage() {}
 
 func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[35]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2918,7 +3047,7 @@ func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMemberRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMemberRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{35}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RemoveMemberRequest) GetUser() string {
@@ -2958,7 +3087,7 @@ type RemoveMemberResponse struct {
 
 func (x *RemoveMemberResponse) Reset() {
 	*x = RemoveMemberResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[36]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2970,7 +3099,7 @@ func (x *RemoveMemberResponse) String() string {
 func (*RemoveMemberResponse) ProtoMessage() {}
 
 func (x *RemoveMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[36]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2983,7 +3112,7 @@ func (x *RemoveMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMemberResponse.ProtoReflect.Descriptor instead.
 func (*RemoveMemberResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{36}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{38}
 }
 
 // Registration tells how a device is woken, without the token.
@@ -3012,7 +3141,7 @@ type Registration struct {
 
 func (x *Registration) Reset() {
 	*x = Registration{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[37]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3024,7 +3153,7 @@ func (x *Registration) String() string {
 func (*Registration) ProtoMessage() {}
 
 func (x *Registration) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[37]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3037,7 +3166,7 @@ func (x *Registration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Registration.ProtoReflect.Descriptor instead.
 func (*Registration) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{37}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Registration) GetId() string {
@@ -3131,7 +3260,7 @@ type PutRegistrationRequest struct {
 
 func (x *PutRegistrationRequest) Reset() {
 	*x = PutRegistrationRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[38]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3143,7 +3272,7 @@ func (x *PutRegistrationRequest) String() string {
 func (*PutRegistrationRequest) ProtoMessage() {}
 
 func (x *PutRegistrationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[38]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3156,7 +3285,7 @@ func (x *PutRegistrationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutRegistrationRequest.ProtoReflect.Descriptor instead.
 func (*PutRegistrationRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{38}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *PutRegistrationRequest) GetUser() string {
@@ -3232,7 +3361,7 @@ type PutRegistrationResponse struct {
 
 func (x *PutRegistrationResponse) Reset() {
 	*x = PutRegistrationResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[39]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3244,7 +3373,7 @@ func (x *PutRegistrationResponse) String() string {
 func (*PutRegistrationResponse) ProtoMessage() {}
 
 func (x *PutRegistrationResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[39]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3257,7 +3386,7 @@ func (x *PutRegistrationResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutRegistrationResponse.ProtoReflect.Descriptor instead.
 func (*PutRegistrationResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{39}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *PutRegistrationResponse) GetRegistration() *Registration {
@@ -3277,7 +3406,7 @@ type ListRegistrationsRequest struct {
 
 func (x *ListRegistrationsRequest) Reset() {
 	*x = ListRegistrationsRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[40]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3289,7 +3418,7 @@ func (x *ListRegistrationsRequest) String() string {
 func (*ListRegistrationsRequest) ProtoMessage() {}
 
 func (x *ListRegistrationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[40]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3302,7 +3431,7 @@ func (x *ListRegistrationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRegistrationsRequest.ProtoReflect.Descriptor instead.
 func (*ListRegistrationsRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{40}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ListRegistrationsRequest) GetUser() string {
@@ -3322,7 +3451,7 @@ type ListRegistrationsResponse struct {
 
 func (x *ListRegistrationsResponse) Reset() {
 	*x = ListRegistrationsResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[41]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3334,7 +3463,7 @@ func (x *ListRegistrationsResponse) String() string {
 func (*ListRegistrationsResponse) ProtoMessage() {}
 
 func (x *ListRegistrationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[41]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3347,7 +3476,7 @@ func (x *ListRegistrationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRegistrationsResponse.ProtoReflect.Descriptor instead.
 func (*ListRegistrationsResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{41}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ListRegistrationsResponse) GetRegistrations() []*Registration {
@@ -3370,7 +3499,7 @@ type DeleteRegistrationsRequest struct {
 
 func (x *DeleteRegistrationsRequest) Reset() {
 	*x = DeleteRegistrationsRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[42]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3382,7 +3511,7 @@ func (x *DeleteRegistrationsRequest) String() string {
 func (*DeleteRegistrationsRequest) ProtoMessage() {}
 
 func (x *DeleteRegistrationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[42]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3395,7 +3524,7 @@ func (x *DeleteRegistrationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRegistrationsRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRegistrationsRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{42}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *DeleteRegistrationsRequest) GetUser() string {
@@ -3429,7 +3558,7 @@ type DeleteRegistrationsResponse struct {
 
 func (x *DeleteRegistrationsResponse) Reset() {
 	*x = DeleteRegistrationsResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[43]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3441,7 +3570,7 @@ func (x *DeleteRegistrationsResponse) String() string {
 func (*DeleteRegistrationsResponse) ProtoMessage() {}
 
 func (x *DeleteRegistrationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[43]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3454,7 +3583,7 @@ func (x *DeleteRegistrationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRegistrationsResponse.ProtoReflect.Descriptor instead.
 func (*DeleteRegistrationsResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{43}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *DeleteRegistrationsResponse) GetDeleted() uint32 {
@@ -3476,7 +3605,7 @@ type TestPushRequest struct {
 
 func (x *TestPushRequest) Reset() {
 	*x = TestPushRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[44]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3488,7 +3617,7 @@ func (x *TestPushRequest) String() string {
 func (*TestPushRequest) ProtoMessage() {}
 
 func (x *TestPushRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[44]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3501,7 +3630,7 @@ func (x *TestPushRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TestPushRequest.ProtoReflect.Descriptor instead.
 func (*TestPushRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{44}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *TestPushRequest) GetUser() string {
@@ -3528,7 +3657,7 @@ type TestPushResponse struct {
 
 func (x *TestPushResponse) Reset() {
 	*x = TestPushResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[45]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3540,7 +3669,7 @@ func (x *TestPushResponse) String() string {
 func (*TestPushResponse) ProtoMessage() {}
 
 func (x *TestPushResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[45]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3553,7 +3682,7 @@ func (x *TestPushResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TestPushResponse.ProtoReflect.Descriptor instead.
 func (*TestPushResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{45}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *TestPushResponse) GetPushes() []*PushRecord {
@@ -3576,7 +3705,7 @@ type ListPushesRequest struct {
 
 func (x *ListPushesRequest) Reset() {
 	*x = ListPushesRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[46]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3588,7 +3717,7 @@ func (x *ListPushesRequest) String() string {
 func (*ListPushesRequest) ProtoMessage() {}
 
 func (x *ListPushesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[46]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3601,7 +3730,7 @@ func (x *ListPushesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPushesRequest.ProtoReflect.Descriptor instead.
 func (*ListPushesRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{46}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ListPushesRequest) GetUser() string {
@@ -3632,7 +3761,7 @@ type ListPushesResponse struct {
 
 func (x *ListPushesResponse) Reset() {
 	*x = ListPushesResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[47]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3644,7 +3773,7 @@ func (x *ListPushesResponse) String() string {
 func (*ListPushesResponse) ProtoMessage() {}
 
 func (x *ListPushesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[47]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3657,7 +3786,7 @@ func (x *ListPushesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPushesResponse.ProtoReflect.Descriptor instead.
 func (*ListPushesResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{47}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ListPushesResponse) GetPushes() []*PushRecord {
@@ -3716,7 +3845,7 @@ type PushRecord struct {
 
 func (x *PushRecord) Reset() {
 	*x = PushRecord{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[48]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3728,7 +3857,7 @@ func (x *PushRecord) String() string {
 func (*PushRecord) ProtoMessage() {}
 
 func (x *PushRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[48]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3741,7 +3870,7 @@ func (x *PushRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushRecord.ProtoReflect.Descriptor instead.
 func (*PushRecord) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{48}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *PushRecord) GetTimeMs() uint64 {
@@ -3863,7 +3992,7 @@ type SetUserBusyRequest struct {
 
 func (x *SetUserBusyRequest) Reset() {
 	*x = SetUserBusyRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[49]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3875,7 +4004,7 @@ func (x *SetUserBusyRequest) String() string {
 func (*SetUserBusyRequest) ProtoMessage() {}
 
 func (x *SetUserBusyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[49]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3888,7 +4017,7 @@ func (x *SetUserBusyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUserBusyRequest.ProtoReflect.Descriptor instead.
 func (*SetUserBusyRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{49}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *SetUserBusyRequest) GetUser() string {
@@ -3921,7 +4050,7 @@ type SetUserBusyResponse struct {
 
 func (x *SetUserBusyResponse) Reset() {
 	*x = SetUserBusyResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[50]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3933,7 +4062,7 @@ func (x *SetUserBusyResponse) String() string {
 func (*SetUserBusyResponse) ProtoMessage() {}
 
 func (x *SetUserBusyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[50]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3946,7 +4075,7 @@ func (x *SetUserBusyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUserBusyResponse.ProtoReflect.Descriptor instead.
 func (*SetUserBusyResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{50}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{52}
 }
 
 // ExplainRequest names a user or an invitation.
@@ -3966,7 +4095,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[51]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3978,7 +4107,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[51]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3991,7 +4120,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{51}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ExplainRequest) GetUser() string {
@@ -4042,7 +4171,7 @@ type ExplainResponse struct {
 
 func (x *ExplainResponse) Reset() {
 	*x = ExplainResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[52]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4054,7 +4183,7 @@ func (x *ExplainResponse) String() string {
 func (*ExplainResponse) ProtoMessage() {}
 
 func (x *ExplainResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[52]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4067,7 +4196,7 @@ func (x *ExplainResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainResponse.ProtoReflect.Descriptor instead.
 func (*ExplainResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{52}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ExplainResponse) GetUser() *User {
@@ -4127,7 +4256,7 @@ type CallReport struct {
 
 func (x *CallReport) Reset() {
 	*x = CallReport{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[53]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4139,7 +4268,7 @@ func (x *CallReport) String() string {
 func (*CallReport) ProtoMessage() {}
 
 func (x *CallReport) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[53]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4152,7 +4281,7 @@ func (x *CallReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallReport.ProtoReflect.Descriptor instead.
 func (*CallReport) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{53}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *CallReport) GetInvitation() *Invitation {
@@ -4188,7 +4317,7 @@ type CallStep struct {
 
 func (x *CallStep) Reset() {
 	*x = CallStep{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[54]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4200,7 +4329,7 @@ func (x *CallStep) String() string {
 func (*CallStep) ProtoMessage() {}
 
 func (x *CallStep) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[54]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4213,7 +4342,7 @@ func (x *CallStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallStep.ProtoReflect.Descriptor instead.
 func (*CallStep) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{54}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *CallStep) GetTimeMs() uint64 {
@@ -4240,7 +4369,7 @@ type GetUserRequest struct {
 
 func (x *GetUserRequest) Reset() {
 	*x = GetUserRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[55]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4252,7 +4381,7 @@ func (x *GetUserRequest) String() string {
 func (*GetUserRequest) ProtoMessage() {}
 
 func (x *GetUserRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[55]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4265,7 +4394,7 @@ func (x *GetUserRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetUserRequest.ProtoReflect.Descriptor instead.
 func (*GetUserRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{55}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *GetUserRequest) GetUser() string {
@@ -4285,7 +4414,7 @@ type GetUserResponse struct {
 
 func (x *GetUserResponse) Reset() {
 	*x = GetUserResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[56]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4297,7 +4426,7 @@ func (x *GetUserResponse) String() string {
 func (*GetUserResponse) ProtoMessage() {}
 
 func (x *GetUserResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[56]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4310,7 +4439,7 @@ func (x *GetUserResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetUserResponse.ProtoReflect.Descriptor instead.
 func (*GetUserResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{56}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *GetUserResponse) GetUser() *User {
@@ -4344,7 +4473,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[57]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4356,7 +4485,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[57]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4369,7 +4498,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{57}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *User) GetUser() string {
@@ -4450,7 +4579,7 @@ type BusyState struct {
 
 func (x *BusyState) Reset() {
 	*x = BusyState{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[58]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4462,7 +4591,7 @@ func (x *BusyState) String() string {
 func (*BusyState) ProtoMessage() {}
 
 func (x *BusyState) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[58]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4475,7 +4604,7 @@ func (x *BusyState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BusyState.ProtoReflect.Descriptor instead.
 func (*BusyState) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{58}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *BusyState) GetRemainingMs() uint32 {
@@ -4527,7 +4656,7 @@ type Device struct {
 
 func (x *Device) Reset() {
 	*x = Device{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[59]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4539,7 +4668,7 @@ func (x *Device) String() string {
 func (*Device) ProtoMessage() {}
 
 func (x *Device) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[59]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4552,7 +4681,7 @@ func (x *Device) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Device.ProtoReflect.Descriptor instead.
 func (*Device) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{59}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Device) GetDevice() string {
@@ -4590,7 +4719,7 @@ type ListUserInvitationsRequest struct {
 
 func (x *ListUserInvitationsRequest) Reset() {
 	*x = ListUserInvitationsRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[60]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4602,7 +4731,7 @@ func (x *ListUserInvitationsRequest) String() string {
 func (*ListUserInvitationsRequest) ProtoMessage() {}
 
 func (x *ListUserInvitationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[60]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4615,7 +4744,7 @@ func (x *ListUserInvitationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUserInvitationsRequest.ProtoReflect.Descriptor instead.
 func (*ListUserInvitationsRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{60}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ListUserInvitationsRequest) GetUser() string {
@@ -4651,7 +4780,7 @@ type ListUserInvitationsResponse struct {
 
 func (x *ListUserInvitationsResponse) Reset() {
 	*x = ListUserInvitationsResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[61]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4663,7 +4792,7 @@ func (x *ListUserInvitationsResponse) String() string {
 func (*ListUserInvitationsResponse) ProtoMessage() {}
 
 func (x *ListUserInvitationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[61]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4676,7 +4805,7 @@ func (x *ListUserInvitationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUserInvitationsResponse.ProtoReflect.Descriptor instead.
 func (*ListUserInvitationsResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{61}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ListUserInvitationsResponse) GetInvitations() []*UserInvitation {
@@ -4711,7 +4840,7 @@ type ListUserOutcomesRequest struct {
 
 func (x *ListUserOutcomesRequest) Reset() {
 	*x = ListUserOutcomesRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[62]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4723,7 +4852,7 @@ func (x *ListUserOutcomesRequest) String() string {
 func (*ListUserOutcomesRequest) ProtoMessage() {}
 
 func (x *ListUserOutcomesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[62]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4736,7 +4865,7 @@ func (x *ListUserOutcomesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUserOutcomesRequest.ProtoReflect.Descriptor instead.
 func (*ListUserOutcomesRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{62}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ListUserOutcomesRequest) GetUser() string {
@@ -4786,7 +4915,7 @@ type ListUserOutcomesResponse struct {
 
 func (x *ListUserOutcomesResponse) Reset() {
 	*x = ListUserOutcomesResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[63]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4798,7 +4927,7 @@ func (x *ListUserOutcomesResponse) String() string {
 func (*ListUserOutcomesResponse) ProtoMessage() {}
 
 func (x *ListUserOutcomesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[63]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4811,7 +4940,7 @@ func (x *ListUserOutcomesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUserOutcomesResponse.ProtoReflect.Descriptor instead.
 func (*ListUserOutcomesResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{63}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ListUserOutcomesResponse) GetOutcomes() []*UserInvitation {
@@ -4842,7 +4971,7 @@ type EndSessionRequest struct {
 
 func (x *EndSessionRequest) Reset() {
 	*x = EndSessionRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[64]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4854,7 +4983,7 @@ func (x *EndSessionRequest) String() string {
 func (*EndSessionRequest) ProtoMessage() {}
 
 func (x *EndSessionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[64]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4867,7 +4996,7 @@ func (x *EndSessionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSessionRequest.ProtoReflect.Descriptor instead.
 func (*EndSessionRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{64}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *EndSessionRequest) GetUser() string {
@@ -4896,7 +5025,7 @@ type UserSession struct {
 
 func (x *UserSession) Reset() {
 	*x = UserSession{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[65]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4908,7 +5037,7 @@ func (x *UserSession) String() string {
 func (*UserSession) ProtoMessage() {}
 
 func (x *UserSession) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[65]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4921,7 +5050,7 @@ func (x *UserSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UserSession.ProtoReflect.Descriptor instead.
 func (*UserSession) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{65}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *UserSession) GetUser() string {
@@ -4949,7 +5078,7 @@ type EndSessionResponse struct {
 
 func (x *EndSessionResponse) Reset() {
 	*x = EndSessionResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[66]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4961,7 +5090,7 @@ func (x *EndSessionResponse) String() string {
 func (*EndSessionResponse) ProtoMessage() {}
 
 func (x *EndSessionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[66]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4974,7 +5103,7 @@ func (x *EndSessionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSessionResponse.ProtoReflect.Descriptor instead.
 func (*EndSessionResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{66}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *EndSessionResponse) GetDevices() []string {
@@ -4995,7 +5124,7 @@ type EndDeviceRequest struct {
 
 func (x *EndDeviceRequest) Reset() {
 	*x = EndDeviceRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[67]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5007,7 +5136,7 @@ func (x *EndDeviceRequest) String() string {
 func (*EndDeviceRequest) ProtoMessage() {}
 
 func (x *EndDeviceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[67]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5020,7 +5149,7 @@ func (x *EndDeviceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndDeviceRequest.ProtoReflect.Descriptor instead.
 func (*EndDeviceRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{67}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *EndDeviceRequest) GetUser() string {
@@ -5046,7 +5175,7 @@ type EndDeviceResponse struct {
 
 func (x *EndDeviceResponse) Reset() {
 	*x = EndDeviceResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[68]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5058,7 +5187,7 @@ func (x *EndDeviceResponse) String() string {
 func (*EndDeviceResponse) ProtoMessage() {}
 
 func (x *EndDeviceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[68]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5071,7 +5200,7 @@ func (x *EndDeviceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndDeviceResponse.ProtoReflect.Descriptor instead.
 func (*EndDeviceResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{68}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{70}
 }
 
 // ListHistoryRequest selects records, and a page of them.
@@ -5103,7 +5232,7 @@ type ListHistoryRequest struct {
 
 func (x *ListHistoryRequest) Reset() {
 	*x = ListHistoryRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[69]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5115,7 +5244,7 @@ func (x *ListHistoryRequest) String() string {
 func (*ListHistoryRequest) ProtoMessage() {}
 
 func (x *ListHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[69]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5128,7 +5257,7 @@ func (x *ListHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHistoryRequest.ProtoReflect.Descriptor instead.
 func (*ListHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{69}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *ListHistoryRequest) GetUser() string {
@@ -5208,7 +5337,7 @@ type ListHistoryResponse struct {
 
 func (x *ListHistoryResponse) Reset() {
 	*x = ListHistoryResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[70]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5220,7 +5349,7 @@ func (x *ListHistoryResponse) String() string {
 func (*ListHistoryResponse) ProtoMessage() {}
 
 func (x *ListHistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[70]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5233,7 +5362,7 @@ func (x *ListHistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHistoryResponse.ProtoReflect.Descriptor instead.
 func (*ListHistoryResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{70}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ListHistoryResponse) GetRecords() []*HistoryRecord {
@@ -5295,7 +5424,7 @@ type HistoryRecord struct {
 
 func (x *HistoryRecord) Reset() {
 	*x = HistoryRecord{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[71]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5307,7 +5436,7 @@ func (x *HistoryRecord) String() string {
 func (*HistoryRecord) ProtoMessage() {}
 
 func (x *HistoryRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[71]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5320,7 +5449,7 @@ func (x *HistoryRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRecord.ProtoReflect.Descriptor instead.
 func (*HistoryRecord) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{71}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *HistoryRecord) GetSide() clientpb.Side {
@@ -5455,7 +5584,7 @@ type EndedCall struct {
 
 func (x *EndedCall) Reset() {
 	*x = EndedCall{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[72]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5467,7 +5596,7 @@ func (x *EndedCall) String() string {
 func (*EndedCall) ProtoMessage() {}
 
 func (x *EndedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[72]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5480,7 +5609,7 @@ func (x *EndedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndedCall.ProtoReflect.Descriptor instead.
 func (*EndedCall) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{72}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *EndedCall) GetTalkMs() uint32 {
@@ -5556,7 +5685,7 @@ type EraseUserRequest struct {
 
 func (x *EraseUserRequest) Reset() {
 	*x = EraseUserRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[73]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5568,7 +5697,7 @@ func (x *EraseUserRequest) String() string {
 func (*EraseUserRequest) ProtoMessage() {}
 
 func (x *EraseUserRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[73]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5581,7 +5710,7 @@ func (x *EraseUserRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseUserRequest.ProtoReflect.Descriptor instead.
 func (*EraseUserRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{73}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *EraseUserRequest) GetUser() string {
@@ -5604,7 +5733,7 @@ type EraseUserResponse struct {
 
 func (x *EraseUserResponse) Reset() {
 	*x = EraseUserResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[74]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5616,7 +5745,7 @@ func (x *EraseUserResponse) String() string {
 func (*EraseUserResponse) ProtoMessage() {}
 
 func (x *EraseUserResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[74]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5629,7 +5758,7 @@ func (x *EraseUserResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseUserResponse.ProtoReflect.Descriptor instead.
 func (*EraseUserResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{74}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *EraseUserResponse) GetRecords() uint32 {
@@ -5662,7 +5791,7 @@ type GetClusterRequest struct {
 
 func (x *GetClusterRequest) Reset() {
 	*x = GetClusterRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[75]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5674,7 +5803,7 @@ func (x *GetClusterRequest) String() string {
 func (*GetClusterRequest) ProtoMessage() {}
 
 func (x *GetClusterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[75]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5687,7 +5816,7 @@ func (x *GetClusterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetClusterRequest.ProtoReflect.Descriptor instead.
 func (*GetClusterRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{75}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{77}
 }
 
 // GetClusterResponse has the cluster.
@@ -5700,7 +5829,7 @@ type GetClusterResponse struct {
 
 func (x *GetClusterResponse) Reset() {
 	*x = GetClusterResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[76]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5712,7 +5841,7 @@ func (x *GetClusterResponse) String() string {
 func (*GetClusterResponse) ProtoMessage() {}
 
 func (x *GetClusterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[76]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5725,7 +5854,7 @@ func (x *GetClusterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetClusterResponse.ProtoReflect.Descriptor instead.
 func (*GetClusterResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{76}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *GetClusterResponse) GetCluster() *Cluster {
@@ -5744,7 +5873,7 @@ type WatchClusterRequest struct {
 
 func (x *WatchClusterRequest) Reset() {
 	*x = WatchClusterRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[77]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5756,7 +5885,7 @@ func (x *WatchClusterRequest) String() string {
 func (*WatchClusterRequest) ProtoMessage() {}
 
 func (x *WatchClusterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[77]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5769,7 +5898,7 @@ func (x *WatchClusterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchClusterRequest.ProtoReflect.Descriptor instead.
 func (*WatchClusterRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{77}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{79}
 }
 
 // WatchClusterResponse has the cluster in its current state.
@@ -5782,7 +5911,7 @@ type WatchClusterResponse struct {
 
 func (x *WatchClusterResponse) Reset() {
 	*x = WatchClusterResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[78]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5794,7 +5923,7 @@ func (x *WatchClusterResponse) String() string {
 func (*WatchClusterResponse) ProtoMessage() {}
 
 func (x *WatchClusterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[78]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5807,7 +5936,7 @@ func (x *WatchClusterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchClusterResponse.ProtoReflect.Descriptor instead.
 func (*WatchClusterResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{78}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *WatchClusterResponse) GetCluster() *Cluster {
@@ -5833,7 +5962,7 @@ type Cluster struct {
 
 func (x *Cluster) Reset() {
 	*x = Cluster{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[79]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5845,7 +5974,7 @@ func (x *Cluster) String() string {
 func (*Cluster) ProtoMessage() {}
 
 func (x *Cluster) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[79]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5858,7 +5987,7 @@ func (x *Cluster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cluster.ProtoReflect.Descriptor instead.
 func (*Cluster) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{79}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *Cluster) GetName() string {
@@ -5911,7 +6040,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[80]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5923,7 +6052,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[80]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5936,7 +6065,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{80}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *Member) GetName() string {
@@ -6012,7 +6141,7 @@ type GetNodeRequest struct {
 
 func (x *GetNodeRequest) Reset() {
 	*x = GetNodeRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[81]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6024,7 +6153,7 @@ func (x *GetNodeRequest) String() string {
 func (*GetNodeRequest) ProtoMessage() {}
 
 func (x *GetNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[81]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6037,7 +6166,7 @@ func (x *GetNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeRequest.ProtoReflect.Descriptor instead.
 func (*GetNodeRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{81}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *GetNodeRequest) GetNode() string {
@@ -6057,7 +6186,7 @@ type GetNodeResponse struct {
 
 func (x *GetNodeResponse) Reset() {
 	*x = GetNodeResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[82]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6069,7 +6198,7 @@ func (x *GetNodeResponse) String() string {
 func (*GetNodeResponse) ProtoMessage() {}
 
 func (x *GetNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[82]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6082,7 +6211,7 @@ func (x *GetNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeResponse.ProtoReflect.Descriptor instead.
 func (*GetNodeResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{82}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *GetNodeResponse) GetNode() *Node {
@@ -6117,7 +6246,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[83]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6129,7 +6258,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[83]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6142,7 +6271,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{83}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *Node) GetName() string {
@@ -6225,7 +6354,7 @@ type DrainNodeRequest struct {
 
 func (x *DrainNodeRequest) Reset() {
 	*x = DrainNodeRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[84]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6237,7 +6366,7 @@ func (x *DrainNodeRequest) String() string {
 func (*DrainNodeRequest) ProtoMessage() {}
 
 func (x *DrainNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[84]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6250,7 +6379,7 @@ func (x *DrainNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNodeRequest.ProtoReflect.Descriptor instead.
 func (*DrainNodeRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{84}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *DrainNodeRequest) GetNode() string {
@@ -6269,7 +6398,7 @@ type DrainNodeResponse struct {
 
 func (x *DrainNodeResponse) Reset() {
 	*x = DrainNodeResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[85]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6281,7 +6410,7 @@ func (x *DrainNodeResponse) String() string {
 func (*DrainNodeResponse) ProtoMessage() {}
 
 func (x *DrainNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[85]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6294,7 +6423,7 @@ func (x *DrainNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNodeResponse.ProtoReflect.Descriptor instead.
 func (*DrainNodeResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{85}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{87}
 }
 
 var File_ringfleet_api_v1_api_proto protoreflect.FileDescriptor
@@ -6488,7 +6617,15 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12\x1c\n" +
 	"\teverybody\x18\x04 \x01(\bR\teverybody\">\n" +
 	"\x0eHangUpResponse\x12,\n" +
-	"\x05calls\x18\x01 \x03(\v2\x16.ringfleet.api.v1.CallR\x05calls\"\x83\x01\n" +
+	"\x05calls\x18\x01 \x03(\v2\x16.ringfleet.api.v1.CallR\x05calls\"p\n" +
+	"\x0fEndCallsRequest\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12#\n" +
+	"\rinvitation_id\x18\x02 \x01(\tR\finvitationId\x12\x10\n" +
+	"\x03tag\x18\x03 \x01(\tR\x03tag\x12\x12\n" +
+	"\x04text\x18\x04 \x01(\tR\x04text\"x\n" +
+	"\x10EndCallsResponse\x12,\n" +
+	"\x05calls\x18\x01 \x03(\v2\x16.ringfleet.api.v1.CallR\x05calls\x126\n" +
+	"\x17canceled_invitation_ids\x18\x02 \x03(\tR\x15canceledInvitationIds\"\x83\x01\n" +
 	"\x13SetCallLimitRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12#\n" +
 	"\rinvitation_id\x18\x02 \x01(\tR\finvitationId\x12#\n" +
@@ -6826,10 +6963,11 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\tSendGroup\x12\".ringfleet.api.v1.SendGroupRequest\x1a#.ringfleet.api.v1.SendGroupResponse\"\x03\x90\x02\x02\x12V\n" +
 	"\bGetGroup\x12!.ringfleet.api.v1.GetGroupRequest\x1a\".ringfleet.api.v1.GetGroupResponse\"\x03\x90\x02\x01\x12_\n" +
 	"\vChangeGroup\x12$.ringfleet.api.v1.ChangeGroupRequest\x1a%.ringfleet.api.v1.ChangeGroupResponse\"\x03\x90\x02\x02\x12_\n" +
-	"\vCancelGroup\x12$.ringfleet.api.v1.CancelGroupRequest\x1a%.ringfleet.api.v1.CancelGroupResponse\"\x03\x90\x02\x022\xc6\x01\n" +
+	"\vCancelGroup\x12$.ringfleet.api.v1.CancelGroupRequest\x1a%.ringfleet.api.v1.CancelGroupResponse\"\x03\x90\x02\x022\x9e\x02\n" +
 	"\vCallService\x12e\n" +
 	"\rListUserCalls\x12&.ringfleet.api.v1.ListUserCallsRequest\x1a'.ringfleet.api.v1.ListUserCallsResponse\"\x03\x90\x02\x01\x12P\n" +
-	"\x06HangUp\x12\x1f.ringfleet.api.v1.HangUpRequest\x1a .ringfleet.api.v1.HangUpResponse\"\x03\x90\x02\x022v\n" +
+	"\x06HangUp\x12\x1f.ringfleet.api.v1.HangUpRequest\x1a .ringfleet.api.v1.HangUpResponse\"\x03\x90\x02\x02\x12V\n" +
+	"\bEndCalls\x12!.ringfleet.api.v1.EndCallsRequest\x1a\".ringfleet.api.v1.EndCallsResponse\"\x03\x90\x02\x022v\n" +
 	"\x10CallLimitService\x12b\n" +
 	"\fSetCallLimit\x12%.ringfleet.api.v1.SetCallLimitRequest\x1a&.ringfleet.api.v1.SetCallLimitResponse\"\x03\x90\x02\x022\xaf\x02\n" +
 	"\rMemberService\x12_\n" +
@@ -6877,7 +7015,7 @@ func file_ringfleet_api_v1_api_proto_rawDescGZIP() []byte {
 }
 
 var file_ringfleet_api_v1_api_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_ringfleet_api_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 87)
+var file_ringfleet_api_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 89)
 var file_ringfleet_api_v1_api_proto_goTypes = []any{
 	(Stage)(0),                           // 0: ringfleet.api.v1.Stage
 	(Outcome)(0),                         // 1: ringfleet.api.v1.Outcome
@@ -6911,230 +7049,235 @@ var file_ringfleet_api_v1_api_proto_goTypes = []any{
 	(*ListUserCallsResponse)(nil),        // 29: ringfleet.api.v1.ListUserCallsResponse
 	(*HangUpRequest)(nil),                // 30: ringfleet.api.v1.HangUpRequest
 	(*HangUpResponse)(nil),               // 31: ringfleet.api.v1.HangUpResponse
-	(*SetCallLimitRequest)(nil),          // 32: ringfleet.api.v1.SetCallLimitRequest
-	(*SetCallLimitResponse)(nil),         // 33: ringfleet.api.v1.SetCallLimitResponse
-	(*ListMembersRequest)(nil),           // 34: ringfleet.api.v1.ListMembersRequest
-	(*ListMembersResponse)(nil),          // 35: ringfleet.api.v1.ListMembersResponse
-	(*MemberStatus)(nil),                 // 36: ringfleet.api.v1.MemberStatus
-	(*AddMemberRequest)(nil),             // 37: ringfleet.api.v1.AddMemberRequest
-	(*AddMemberResponse)(nil),            // 38: ringfleet.api.v1.AddMemberResponse
-	(*RemoveMemberRequest)(nil),          // 39: ringfleet.api.v1.RemoveMemberRequest
-	(*RemoveMemberResponse)(nil),         // 40: ringfleet.api.v1.RemoveMemberResponse
-	(*Registration)(nil),                 // 41: ringfleet.api.v1.Registration
-	(*PutRegistrationRequest)(nil),       // 42: ringfleet.api.v1.PutRegistrationRequest
-	(*PutRegistrationResponse)(nil),      // 43: ringfleet.api.v1.PutRegistrationResponse
-	(*ListRegistrationsRequest)(nil),     // 44: ringfleet.api.v1.ListRegistrationsRequest
-	(*ListRegistrationsResponse)(nil),    // 45: ringfleet.api.v1.ListRegistrationsResponse
-	(*DeleteRegistrationsRequest)(nil),   // 46: ringfleet.api.v1.DeleteRegistrationsRequest
-	(*DeleteRegistrationsResponse)(nil),  // 47: ringfleet.api.v1.DeleteRegistrationsResponse
-	(*TestPushRequest)(nil),              // 48: ringfleet.api.v1.TestPushRequest
-	(*TestPushResponse)(nil),             // 49: ringfleet.api.v1.TestPushResponse
-	(*ListPushesRequest)(nil),            // 50: ringfleet.api.v1.ListPushesRequest
-	(*ListPushesResponse)(nil),           // 51: ringfleet.api.v1.ListPushesResponse
-	(*PushRecord)(nil),                   // 52: ringfleet.api.v1.PushRecord
-	(*SetUserBusyRequest)(nil),           // 53: ringfleet.api.v1.SetUserBusyRequest
-	(*SetUserBusyResponse)(nil),          // 54: ringfleet.api.v1.SetUserBusyResponse
-	(*ExplainRequest)(nil),               // 55: ringfleet.api.v1.ExplainRequest
-	(*ExplainResponse)(nil),              // 56: ringfleet.api.v1.ExplainResponse
-	(*CallReport)(nil),                   // 57: ringfleet.api.v1.CallReport
-	(*CallStep)(nil),                     // 58: ringfleet.api.v1.CallStep
-	(*GetUserRequest)(nil),               // 59: ringfleet.api.v1.GetUserRequest
-	(*GetUserResponse)(nil),              // 60: ringfleet.api.v1.GetUserResponse
-	(*User)(nil),                         // 61: ringfleet.api.v1.User
-	(*BusyState)(nil),                    // 62: ringfleet.api.v1.BusyState
-	(*Device)(nil),                       // 63: ringfleet.api.v1.Device
-	(*ListUserInvitationsRequest)(nil),   // 64: ringfleet.api.v1.ListUserInvitationsRequest
-	(*ListUserInvitationsResponse)(nil),  // 65: ringfleet.api.v1.ListUserInvitationsResponse
-	(*ListUserOutcomesRequest)(nil),      // 66: ringfleet.api.v1.ListUserOutcomesRequest
-	(*ListUserOutcomesResponse)(nil),     // 67: ringfleet.api.v1.ListUserOutcomesResponse
-	(*EndSessionRequest)(nil),            // 68: ringfleet.api.v1.EndSessionRequest
-	(*UserSession)(nil),                  // 69: ringfleet.api.v1.UserSession
-	(*EndSessionResponse)(nil),           // 70: ringfleet.api.v1.EndSessionResponse
-	(*EndDeviceRequest)(nil),             // 71: ringfleet.api.v1.EndDeviceRequest
-	(*EndDeviceResponse)(nil),            // 72: ringfleet.api.v1.EndDeviceResponse
-	(*ListHistoryRequest)(nil),           // 73: ringfleet.api.v1.ListHistoryRequest
-	(*ListHistoryResponse)(nil),          // 74: ringfleet.api.v1.ListHistoryResponse
-	(*HistoryRecord)(nil),                // 75: ringfleet.api.v1.HistoryRecord
-	(*EndedCall)(nil),                    // 76: ringfleet.api.v1.EndedCall
-	(*EraseUserRequest)(nil),             // 77: ringfleet.api.v1.EraseUserRequest
-	(*EraseUserResponse)(nil),            // 78: ringfleet.api.v1.EraseUserResponse
-	(*GetClusterRequest)(nil),            // 79: ringfleet.api.v1.GetClusterRequest
-	(*GetClusterResponse)(nil),           // 80: ringfleet.api.v1.GetClusterResponse
-	(*WatchClusterRequest)(nil),          // 81: ringfleet.api.v1.WatchClusterRequest
-	(*WatchClusterResponse)(nil),         // 82: ringfleet.api.v1.WatchClusterResponse
-	(*Cluster)(nil),                      // 83: ringfleet.api.v1.Cluster
-	(*Member)(nil),                       // 84: ringfleet.api.v1.Member
-	(*GetNodeRequest)(nil),               // 85: ringfleet.api.v1.GetNodeRequest
-	(*GetNodeResponse)(nil),              // 86: ringfleet.api.v1.GetNodeResponse
-	(*Node)(nil),                         // 87: ringfleet.api.v1.Node
-	(*DrainNodeRequest)(nil),             // 88: ringfleet.api.v1.DrainNodeRequest
-	(*DrainNodeResponse)(nil),            // 89: ringfleet.api.v1.DrainNodeResponse
-	nil,                                  // 90: ringfleet.api.v1.Node.InvitationsEntry
-	(clientpb.InvitationApiCallError)(0), // 91: ringfleet.client.v1.InvitationApiCallError
-	(clientpb.LocalInvitationState)(0),   // 92: ringfleet.client.v1.LocalInvitationState
-	(clientpb.LocalInvitationError)(0),   // 93: ringfleet.client.v1.LocalInvitationError
-	(clientpb.Reason)(0),                 // 94: ringfleet.client.v1.Reason
-	(*clientpb.CallMember)(nil),          // 95: ringfleet.client.v1.CallMember
-	(clientpb.Side)(0),                   // 96: ringfleet.client.v1.Side
-	(*clientpb.Timers)(nil),              // 97: ringfleet.client.v1.Timers
-	(clientpb.Media)(0),                  // 98: ringfleet.client.v1.Media
-	(*clientpb.OngoingCall)(nil),         // 99: ringfleet.client.v1.OngoingCall
-	(*clientpb.Roster)(nil),              // 100: ringfleet.client.v1.Roster
-	(*clientpb.Quality)(nil),             // 101: ringfleet.client.v1.Quality
-	(clientpb.MicrophoneSilence)(0),      // 102: ringfleet.client.v1.MicrophoneSilence
-	(clientpb.MemberState)(0),            // 103: ringfleet.client.v1.MemberState
-	(clientpb.CallEndReason)(0),          // 104: ringfleet.client.v1.CallEndReason
+	(*EndCallsRequest)(nil),              // 32: ringfleet.api.v1.EndCallsRequest
+	(*EndCallsResponse)(nil),             // 33: ringfleet.api.v1.EndCallsResponse
+	(*SetCallLimitRequest)(nil),          // 34: ringfleet.api.v1.SetCallLimitRequest
+	(*SetCallLimitResponse)(nil),         // 35: ringfleet.api.v1.SetCallLimitResponse
+	(*ListMembersRequest)(nil),           // 36: ringfleet.api.v1.ListMembersRequest
+	(*ListMembersResponse)(nil),          // 37: ringfleet.api.v1.ListMembersResponse
+	(*MemberStatus)(nil),                 // 38: ringfleet.api.v1.MemberStatus
+	(*AddMemberRequest)(nil),             // 39: ringfleet.api.v1.AddMemberRequest
+	(*AddMemberResponse)(nil),            // 40: ringfleet.api.v1.AddMemberResponse
+	(*RemoveMemberRequest)(nil),          // 41: ringfleet.api.v1.RemoveMemberRequest
+	(*RemoveMemberResponse)(nil),         // 42: ringfleet.api.v1.RemoveMemberResponse
+	(*Registration)(nil),                 // 43: ringfleet.api.v1.Registration
+	(*PutRegistrationRequest)(nil),       // 44: ringfleet.api.v1.PutRegistrationRequest
+	(*PutRegistrationResponse)(nil),      // 45: ringfleet.api.v1.PutRegistrationResponse
+	(*ListRegistrationsRequest)(nil),     // 46: ringfleet.api.v1.ListRegistrationsRequest
+	(*ListRegistrationsResponse)(nil),    // 47: ringfleet.api.v1.ListRegistrationsResponse
+	(*DeleteRegistrationsRequest)(nil),   // 48: ringfleet.api.v1.DeleteRegistrationsRequest
+	(*DeleteRegistrationsResponse)(nil),  // 49: ringfleet.api.v1.DeleteRegistrationsResponse
+	(*TestPushRequest)(nil),              // 50: ringfleet.api.v1.TestPushRequest
+	(*TestPushResponse)(nil),             // 51: ringfleet.api.v1.TestPushResponse
+	(*ListPushesRequest)(nil),            // 52: ringfleet.api.v1.ListPushesRequest
+	(*ListPushesResponse)(nil),           // 53: ringfleet.api.v1.ListPushesResponse
+	(*PushRecord)(nil),                   // 54: ringfleet.api.v1.PushRecord
+	(*SetUserBusyRequest)(nil),           // 55: ringfleet.api.v1.SetUserBusyRequest
+	(*SetUserBusyResponse)(nil),          // 56: ringfleet.api.v1.SetUserBusyResponse
+	(*ExplainRequest)(nil),               // 57: ringfleet.api.v1.ExplainRequest
+	(*ExplainResponse)(nil),              // 58: ringfleet.api.v1.ExplainResponse
+	(*CallReport)(nil),                   // 59: ringfleet.api.v1.CallReport
+	(*CallStep)(nil),                     // 60: ringfleet.api.v1.CallStep
+	(*GetUserRequest)(nil),               // 61: ringfleet.api.v1.GetUserRequest
+	(*GetUserResponse)(nil),              // 62: ringfleet.api.v1.GetUserResponse
+	(*User)(nil),                         // 63: ringfleet.api.v1.User
+	(*BusyState)(nil),                    // 64: ringfleet.api.v1.BusyState
+	(*Device)(nil),                       // 65: ringfleet.api.v1.Device
+	(*ListUserInvitationsRequest)(nil),   // 66: ringfleet.api.v1.ListUserInvitationsRequest
+	(*ListUserInvitationsResponse)(nil),  // 67: ringfleet.api.v1.ListUserInvitationsResponse
+	(*ListUserOutcomesRequest)(nil),      // 68: ringfleet.api.v1.ListUserOutcomesRequest
+	(*ListUserOutcomesResponse)(nil),     // 69: ringfleet.api.v1.ListUserOutcomesResponse
+	(*EndSessionRequest)(nil),            // 70: ringfleet.api.v1.EndSessionRequest
+	(*UserSession)(nil),                  // 71: ringfleet.api.v1.UserSession
+	(*EndSessionResponse)(nil),           // 72: ringfleet.api.v1.EndSessionResponse
+	(*EndDeviceRequest)(nil),             // 73: ringfleet.api.v1.EndDeviceRequest
+	(*EndDeviceResponse)(nil),            // 74: ringfleet.api.v1.EndDeviceResponse
+	(*ListHistoryRequest)(nil),           // 75: ringfleet.api.v1.ListHistoryRequest
+	(*ListHistoryResponse)(nil),          // 76: ringfleet.api.v1.ListHistoryResponse
+	(*HistoryRecord)(nil),                // 77: ringfleet.api.v1.HistoryRecord
+	(*EndedCall)(nil),                    // 78: ringfleet.api.v1.EndedCall
+	(*EraseUserRequest)(nil),             // 79: ringfleet.api.v1.EraseUserRequest
+	(*EraseUserResponse)(nil),            // 80: ringfleet.api.v1.EraseUserResponse
+	(*GetClusterRequest)(nil),            // 81: ringfleet.api.v1.GetClusterRequest
+	(*GetClusterResponse)(nil),           // 82: ringfleet.api.v1.GetClusterResponse
+	(*WatchClusterRequest)(nil),          // 83: ringfleet.api.v1.WatchClusterRequest
+	(*WatchClusterResponse)(nil),         // 84: ringfleet.api.v1.WatchClusterResponse
+	(*Cluster)(nil),                      // 85: ringfleet.api.v1.Cluster
+	(*Member)(nil),                       // 86: ringfleet.api.v1.Member
+	(*GetNodeRequest)(nil),               // 87: ringfleet.api.v1.GetNodeRequest
+	(*GetNodeResponse)(nil),              // 88: ringfleet.api.v1.GetNodeResponse
+	(*Node)(nil),                         // 89: ringfleet.api.v1.Node
+	(*DrainNodeRequest)(nil),             // 90: ringfleet.api.v1.DrainNodeRequest
+	(*DrainNodeResponse)(nil),            // 91: ringfleet.api.v1.DrainNodeResponse
+	nil,                                  // 92: ringfleet.api.v1.Node.InvitationsEntry
+	(clientpb.InvitationApiCallError)(0), // 93: ringfleet.client.v1.InvitationApiCallError
+	(clientpb.LocalInvitationState)(0),   // 94: ringfleet.client.v1.LocalInvitationState
+	(clientpb.LocalInvitationError)(0),   // 95: ringfleet.client.v1.LocalInvitationError
+	(clientpb.Reason)(0),                 // 96: ringfleet.client.v1.Reason
+	(*clientpb.CallMember)(nil),          // 97: ringfleet.client.v1.CallMember
+	(clientpb.Side)(0),                   // 98: ringfleet.client.v1.Side
+	(*clientpb.Timers)(nil),              // 99: ringfleet.client.v1.Timers
+	(clientpb.Media)(0),                  // 100: ringfleet.client.v1.Media
+	(*clientpb.OngoingCall)(nil),         // 101: ringfleet.client.v1.OngoingCall
+	(*clientpb.Roster)(nil),              // 102: ringfleet.client.v1.Roster
+	(*clientpb.Quality)(nil),             // 103: ringfleet.client.v1.Quality
+	(clientpb.MicrophoneSilence)(0),      // 104: ringfleet.client.v1.MicrophoneSilence
+	(clientpb.MemberState)(0),            // 105: ringfleet.client.v1.MemberState
+	(clientpb.CallEndReason)(0),          // 106: ringfleet.client.v1.CallEndReason
 }
 var file_ringfleet_api_v1_api_proto_depIdxs = []int32{
-	91,  // 0: ringfleet.api.v1.ErrorDetail.code:type_name -> ringfleet.client.v1.InvitationApiCallError
+	93,  // 0: ringfleet.api.v1.ErrorDetail.code:type_name -> ringfleet.client.v1.InvitationApiCallError
 	0,   // 1: ringfleet.api.v1.Invitation.stage:type_name -> ringfleet.api.v1.Stage
-	92,  // 2: ringfleet.api.v1.Invitation.local_state:type_name -> ringfleet.client.v1.LocalInvitationState
-	93,  // 3: ringfleet.api.v1.Invitation.local_error:type_name -> ringfleet.client.v1.LocalInvitationError
-	94,  // 4: ringfleet.api.v1.Invitation.reason:type_name -> ringfleet.client.v1.Reason
+	94,  // 2: ringfleet.api.v1.Invitation.local_state:type_name -> ringfleet.client.v1.LocalInvitationState
+	95,  // 3: ringfleet.api.v1.Invitation.local_error:type_name -> ringfleet.client.v1.LocalInvitationError
+	96,  // 4: ringfleet.api.v1.Invitation.reason:type_name -> ringfleet.client.v1.Reason
 	1,   // 5: ringfleet.api.v1.Invitation.outcome:type_name -> ringfleet.api.v1.Outcome
-	95,  // 6: ringfleet.api.v1.Invitation.members:type_name -> ringfleet.client.v1.CallMember
-	96,  // 7: ringfleet.api.v1.UserInvitation.side:type_name -> ringfleet.client.v1.Side
+	97,  // 6: ringfleet.api.v1.Invitation.members:type_name -> ringfleet.client.v1.CallMember
+	98,  // 7: ringfleet.api.v1.UserInvitation.side:type_name -> ringfleet.client.v1.Side
 	5,   // 8: ringfleet.api.v1.UserInvitation.invitation:type_name -> ringfleet.api.v1.Invitation
 	5,   // 9: ringfleet.api.v1.GetInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
-	97,  // 10: ringfleet.api.v1.SendInvitationRequest.timers:type_name -> ringfleet.client.v1.Timers
+	99,  // 10: ringfleet.api.v1.SendInvitationRequest.timers:type_name -> ringfleet.client.v1.Timers
 	5,   // 11: ringfleet.api.v1.SendInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
 	5,   // 12: ringfleet.api.v1.CancelInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
 	5,   // 13: ringfleet.api.v1.AcceptInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
 	5,   // 14: ringfleet.api.v1.RefuseInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
-	92,  // 15: ringfleet.api.v1.Group.local_state:type_name -> ringfleet.client.v1.LocalInvitationState
+	94,  // 15: ringfleet.api.v1.Group.local_state:type_name -> ringfleet.client.v1.LocalInvitationState
 	5,   // 16: ringfleet.api.v1.Group.invitations:type_name -> ringfleet.api.v1.Invitation
-	91,  // 17: ringfleet.api.v1.NotCalled.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	97,  // 18: ringfleet.api.v1.SendGroupRequest.timers:type_name -> ringfleet.client.v1.Timers
+	93,  // 17: ringfleet.api.v1.NotCalled.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	99,  // 18: ringfleet.api.v1.SendGroupRequest.timers:type_name -> ringfleet.client.v1.Timers
 	17,  // 19: ringfleet.api.v1.SendGroupResponse.group:type_name -> ringfleet.api.v1.Group
 	18,  // 20: ringfleet.api.v1.SendGroupResponse.not_called:type_name -> ringfleet.api.v1.NotCalled
 	17,  // 21: ringfleet.api.v1.GetGroupResponse.group:type_name -> ringfleet.api.v1.Group
 	17,  // 22: ringfleet.api.v1.ChangeGroupResponse.group:type_name -> ringfleet.api.v1.Group
 	18,  // 23: ringfleet.api.v1.ChangeGroupResponse.not_called:type_name -> ringfleet.api.v1.NotCalled
 	17,  // 24: ringfleet.api.v1.CancelGroupResponse.group:type_name -> ringfleet.api.v1.Group
-	96,  // 25: ringfleet.api.v1.Call.side:type_name -> ringfleet.client.v1.Side
-	98,  // 26: ringfleet.api.v1.Call.media:type_name -> ringfleet.client.v1.Media
-	98,  // 27: ringfleet.api.v1.Call.peer_media:type_name -> ringfleet.client.v1.Media
-	99,  // 28: ringfleet.api.v1.Call.ongoing:type_name -> ringfleet.client.v1.OngoingCall
-	100, // 29: ringfleet.api.v1.Call.roster:type_name -> ringfleet.client.v1.Roster
-	101, // 30: ringfleet.api.v1.Call.quality:type_name -> ringfleet.client.v1.Quality
-	101, // 31: ringfleet.api.v1.Call.peer_quality:type_name -> ringfleet.client.v1.Quality
-	102, // 32: ringfleet.api.v1.Call.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
-	102, // 33: ringfleet.api.v1.Call.peer_microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
+	98,  // 25: ringfleet.api.v1.Call.side:type_name -> ringfleet.client.v1.Side
+	100, // 26: ringfleet.api.v1.Call.media:type_name -> ringfleet.client.v1.Media
+	100, // 27: ringfleet.api.v1.Call.peer_media:type_name -> ringfleet.client.v1.Media
+	101, // 28: ringfleet.api.v1.Call.ongoing:type_name -> ringfleet.client.v1.OngoingCall
+	102, // 29: ringfleet.api.v1.Call.roster:type_name -> ringfleet.client.v1.Roster
+	103, // 30: ringfleet.api.v1.Call.quality:type_name -> ringfleet.client.v1.Quality
+	103, // 31: ringfleet.api.v1.Call.peer_quality:type_name -> ringfleet.client.v1.Quality
+	104, // 32: ringfleet.api.v1.Call.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
+	104, // 33: ringfleet.api.v1.Call.peer_microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
 	27,  // 34: ringfleet.api.v1.ListUserCallsResponse.calls:type_name -> ringfleet.api.v1.Call
-	99,  // 35: ringfleet.api.v1.ListUserCallsResponse.joinable:type_name -> ringfleet.client.v1.OngoingCall
+	101, // 35: ringfleet.api.v1.ListUserCallsResponse.joinable:type_name -> ringfleet.client.v1.OngoingCall
 	27,  // 36: ringfleet.api.v1.HangUpResponse.calls:type_name -> ringfleet.api.v1.Call
-	27,  // 37: ringfleet.api.v1.SetCallLimitResponse.call:type_name -> ringfleet.api.v1.Call
-	36,  // 38: ringfleet.api.v1.ListMembersResponse.members:type_name -> ringfleet.api.v1.MemberStatus
-	103, // 39: ringfleet.api.v1.MemberStatus.state:type_name -> ringfleet.client.v1.MemberState
-	102, // 40: ringfleet.api.v1.MemberStatus.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
-	97,  // 41: ringfleet.api.v1.AddMemberRequest.timers:type_name -> ringfleet.client.v1.Timers
-	5,   // 42: ringfleet.api.v1.AddMemberResponse.invitation:type_name -> ringfleet.api.v1.Invitation
-	41,  // 43: ringfleet.api.v1.PutRegistrationResponse.registration:type_name -> ringfleet.api.v1.Registration
-	41,  // 44: ringfleet.api.v1.ListRegistrationsResponse.registrations:type_name -> ringfleet.api.v1.Registration
-	52,  // 45: ringfleet.api.v1.TestPushResponse.pushes:type_name -> ringfleet.api.v1.PushRecord
-	52,  // 46: ringfleet.api.v1.ListPushesResponse.pushes:type_name -> ringfleet.api.v1.PushRecord
-	2,   // 47: ringfleet.api.v1.PushRecord.result:type_name -> ringfleet.api.v1.PushResult
-	61,  // 48: ringfleet.api.v1.ExplainResponse.user:type_name -> ringfleet.api.v1.User
-	41,  // 49: ringfleet.api.v1.ExplainResponse.registrations:type_name -> ringfleet.api.v1.Registration
-	57,  // 50: ringfleet.api.v1.ExplainResponse.calls:type_name -> ringfleet.api.v1.CallReport
-	57,  // 51: ringfleet.api.v1.ExplainResponse.outgoing_calls:type_name -> ringfleet.api.v1.CallReport
-	57,  // 52: ringfleet.api.v1.ExplainResponse.failed_outgoing_calls:type_name -> ringfleet.api.v1.CallReport
-	5,   // 53: ringfleet.api.v1.CallReport.invitation:type_name -> ringfleet.api.v1.Invitation
-	58,  // 54: ringfleet.api.v1.CallReport.steps:type_name -> ringfleet.api.v1.CallStep
-	61,  // 55: ringfleet.api.v1.GetUserResponse.user:type_name -> ringfleet.api.v1.User
-	63,  // 56: ringfleet.api.v1.User.devices:type_name -> ringfleet.api.v1.Device
-	62,  // 57: ringfleet.api.v1.User.do_not_disturb:type_name -> ringfleet.api.v1.BusyState
-	62,  // 58: ringfleet.api.v1.User.busy_devices:type_name -> ringfleet.api.v1.BusyState
-	6,   // 59: ringfleet.api.v1.ListUserInvitationsResponse.invitations:type_name -> ringfleet.api.v1.UserInvitation
-	6,   // 60: ringfleet.api.v1.ListUserOutcomesResponse.outcomes:type_name -> ringfleet.api.v1.UserInvitation
-	69,  // 61: ringfleet.api.v1.EndSessionRequest.session:type_name -> ringfleet.api.v1.UserSession
-	96,  // 62: ringfleet.api.v1.ListHistoryRequest.side:type_name -> ringfleet.client.v1.Side
-	75,  // 63: ringfleet.api.v1.ListHistoryResponse.records:type_name -> ringfleet.api.v1.HistoryRecord
-	96,  // 64: ringfleet.api.v1.HistoryRecord.side:type_name -> ringfleet.client.v1.Side
-	5,   // 65: ringfleet.api.v1.HistoryRecord.invitation:type_name -> ringfleet.api.v1.Invitation
-	76,  // 66: ringfleet.api.v1.HistoryRecord.call:type_name -> ringfleet.api.v1.EndedCall
-	101, // 67: ringfleet.api.v1.HistoryRecord.caller_quality:type_name -> ringfleet.client.v1.Quality
-	101, // 68: ringfleet.api.v1.HistoryRecord.callee_quality:type_name -> ringfleet.client.v1.Quality
-	95,  // 69: ringfleet.api.v1.HistoryRecord.members:type_name -> ringfleet.client.v1.CallMember
-	104, // 70: ringfleet.api.v1.EndedCall.reason:type_name -> ringfleet.client.v1.CallEndReason
-	96,  // 71: ringfleet.api.v1.EndedCall.ended_by:type_name -> ringfleet.client.v1.Side
-	83,  // 72: ringfleet.api.v1.GetClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
-	83,  // 73: ringfleet.api.v1.WatchClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
-	84,  // 74: ringfleet.api.v1.Cluster.members:type_name -> ringfleet.api.v1.Member
-	3,   // 75: ringfleet.api.v1.Member.lifecycle:type_name -> ringfleet.api.v1.Lifecycle
-	87,  // 76: ringfleet.api.v1.GetNodeResponse.node:type_name -> ringfleet.api.v1.Node
-	90,  // 77: ringfleet.api.v1.Node.invitations:type_name -> ringfleet.api.v1.Node.InvitationsEntry
-	7,   // 78: ringfleet.api.v1.InvitationService.GetInvitation:input_type -> ringfleet.api.v1.GetInvitationRequest
-	9,   // 79: ringfleet.api.v1.InvitationService.SendInvitation:input_type -> ringfleet.api.v1.SendInvitationRequest
-	11,  // 80: ringfleet.api.v1.InvitationService.CancelInvitation:input_type -> ringfleet.api.v1.CancelInvitationRequest
-	13,  // 81: ringfleet.api.v1.AnswerService.AcceptInvitation:input_type -> ringfleet.api.v1.AcceptInvitationRequest
-	15,  // 82: ringfleet.api.v1.AnswerService.RefuseInvitation:input_type -> ringfleet.api.v1.RefuseInvitationRequest
-	19,  // 83: ringfleet.api.v1.GroupService.SendGroup:input_type -> ringfleet.api.v1.SendGroupRequest
-	21,  // 84: ringfleet.api.v1.GroupService.GetGroup:input_type -> ringfleet.api.v1.GetGroupRequest
-	23,  // 85: ringfleet.api.v1.GroupService.ChangeGroup:input_type -> ringfleet.api.v1.ChangeGroupRequest
-	25,  // 86: ringfleet.api.v1.GroupService.CancelGroup:input_type -> ringfleet.api.v1.CancelGroupRequest
-	28,  // 87: ringfleet.api.v1.CallService.ListUserCalls:input_type -> ringfleet.api.v1.ListUserCallsRequest
-	30,  // 88: ringfleet.api.v1.CallService.HangUp:input_type -> ringfleet.api.v1.HangUpRequest
-	32,  // 89: ringfleet.api.v1.CallLimitService.SetCallLimit:input_type -> ringfleet.api.v1.SetCallLimitRequest
-	34,  // 90: ringfleet.api.v1.MemberService.ListMembers:input_type -> ringfleet.api.v1.ListMembersRequest
-	37,  // 91: ringfleet.api.v1.MemberService.AddMember:input_type -> ringfleet.api.v1.AddMemberRequest
-	39,  // 92: ringfleet.api.v1.MemberService.RemoveMember:input_type -> ringfleet.api.v1.RemoveMemberRequest
-	42,  // 93: ringfleet.api.v1.PushService.PutRegistration:input_type -> ringfleet.api.v1.PutRegistrationRequest
-	44,  // 94: ringfleet.api.v1.PushService.ListRegistrations:input_type -> ringfleet.api.v1.ListRegistrationsRequest
-	46,  // 95: ringfleet.api.v1.PushService.DeleteRegistrations:input_type -> ringfleet.api.v1.DeleteRegistrationsRequest
-	48,  // 96: ringfleet.api.v1.PushService.TestPush:input_type -> ringfleet.api.v1.TestPushRequest
-	50,  // 97: ringfleet.api.v1.PushService.ListPushes:input_type -> ringfleet.api.v1.ListPushesRequest
-	53,  // 98: ringfleet.api.v1.BusyService.SetUserBusy:input_type -> ringfleet.api.v1.SetUserBusyRequest
-	55,  // 99: ringfleet.api.v1.DiagnosisService.Explain:input_type -> ringfleet.api.v1.ExplainRequest
-	59,  // 100: ringfleet.api.v1.UserService.GetUser:input_type -> ringfleet.api.v1.GetUserRequest
-	64,  // 101: ringfleet.api.v1.UserService.ListUserInvitations:input_type -> ringfleet.api.v1.ListUserInvitationsRequest
-	66,  // 102: ringfleet.api.v1.UserService.ListUserOutcomes:input_type -> ringfleet.api.v1.ListUserOutcomesRequest
-	68,  // 103: ringfleet.api.v1.UserService.EndSession:input_type -> ringfleet.api.v1.EndSessionRequest
-	71,  // 104: ringfleet.api.v1.UserService.EndDevice:input_type -> ringfleet.api.v1.EndDeviceRequest
-	73,  // 105: ringfleet.api.v1.HistoryService.ListHistory:input_type -> ringfleet.api.v1.ListHistoryRequest
-	77,  // 106: ringfleet.api.v1.HistoryService.EraseUser:input_type -> ringfleet.api.v1.EraseUserRequest
-	79,  // 107: ringfleet.api.v1.ClusterService.GetCluster:input_type -> ringfleet.api.v1.GetClusterRequest
-	81,  // 108: ringfleet.api.v1.ClusterService.WatchCluster:input_type -> ringfleet.api.v1.WatchClusterRequest
-	85,  // 109: ringfleet.api.v1.ClusterService.GetNode:input_type -> ringfleet.api.v1.GetNodeRequest
-	88,  // 110: ringfleet.api.v1.ClusterService.DrainNode:input_type -> ringfleet.api.v1.DrainNodeRequest
-	8,   // 111: ringfleet.api.v1.InvitationService.GetInvitation:output_type -> ringfleet.api.v1.GetInvitationResponse
-	10,  // 112: ringfleet.api.v1.InvitationService.SendInvitation:output_type -> ringfleet.api.v1.SendInvitationResponse
-	12,  // 113: ringfleet.api.v1.InvitationService.CancelInvitation:output_type -> ringfleet.api.v1.CancelInvitationResponse
-	14,  // 114: ringfleet.api.v1.AnswerService.AcceptInvitation:output_type -> ringfleet.api.v1.AcceptInvitationResponse
-	16,  // 115: ringfleet.api.v1.AnswerService.RefuseInvitation:output_type -> ringfleet.api.v1.RefuseInvitationResponse
-	20,  // 116: ringfleet.api.v1.GroupService.SendGroup:output_type -> ringfleet.api.v1.SendGroupResponse
-	22,  // 117: ringfleet.api.v1.GroupService.GetGroup:output_type -> ringfleet.api.v1.GetGroupResponse
-	24,  // 118: ringfleet.api.v1.GroupService.ChangeGroup:output_type -> ringfleet.api.v1.ChangeGroupResponse
-	26,  // 119: ringfleet.api.v1.GroupService.CancelGroup:output_type -> ringfleet.api.v1.CancelGroupResponse
-	29,  // 120: ringfleet.api.v1.CallService.ListUserCalls:output_type -> ringfleet.api.v1.ListUserCallsResponse
-	31,  // 121: ringfleet.api.v1.CallService.HangUp:output_type -> ringfleet.api.v1.HangUpResponse
-	33,  // 122: ringfleet.api.v1.CallLimitService.SetCallLimit:output_type -> ringfleet.api.v1.SetCallLimitResponse
-	35,  // 123: ringfleet.api.v1.MemberService.ListMembers:output_type -> ringfleet.api.v1.ListMembersResponse
-	38,  // 124: ringfleet.api.v1.MemberService.AddMember:output_type -> ringfleet.api.v1.AddMemberResponse
-	40,  // 125: ringfleet.api.v1.MemberService.RemoveMember:output_type -> ringfleet.api.v1.RemoveMemberResponse
-	43,  // 126: ringfleet.api.v1.PushService.PutRegistration:output_type -> ringfleet.api.v1.PutRegistrationResponse
-	45,  // 127: ringfleet.api.v1.PushService.ListRegistrations:output_type -> ringfleet.api.v1.ListRegistrationsResponse
-	47,  // 128: ringfleet.api.v1.PushService.DeleteRegistrations:output_type -> ringfleet.api.v1.DeleteRegistrationsResponse
-	49,  // 129: ringfleet.api.v1.PushService.TestPush:output_type -> ringfleet.api.v1.TestPushResponse
-	51,  // 130: ringfleet.api.v1.PushService.ListPushes:output_type -> ringfleet.api.v1.ListPushesResponse
-	54,  // 131: ringfleet.api.v1.BusyService.SetUserBusy:output_type -> ringfleet.api.v1.SetUserBusyResponse
-	56,  // 132: ringfleet.api.v1.DiagnosisService.Explain:output_type -> ringfleet.api.v1.ExplainResponse
-	60,  // 133: ringfleet.api.v1.UserService.GetUser:output_type -> ringfleet.api.v1.GetUserResponse
-	65,  // 134: ringfleet.api.v1.UserService.ListUserInvitations:output_type -> ringfleet.api.v1.ListUserInvitationsResponse
-	67,  // 135: ringfleet.api.v1.UserService.ListUserOutcomes:output_type -> ringfleet.api.v1.ListUserOutcomesResponse
-	70,  // 136: ringfleet.api.v1.UserService.EndSession:output_type -> ringfleet.api.v1.EndSessionResponse
-	72,  // 137: ringfleet.api.v1.UserService.EndDevice:output_type -> ringfleet.api.v1.EndDeviceResponse
-	74,  // 138: ringfleet.api.v1.HistoryService.ListHistory:output_type -> ringfleet.api.v1.ListHistoryResponse
-	78,  // 139: ringfleet.api.v1.HistoryService.EraseUser:output_type -> ringfleet.api.v1.EraseUserResponse
-	80,  // 140: ringfleet.api.v1.ClusterService.GetCluster:output_type -> ringfleet.api.v1.GetClusterResponse
-	82,  // 141: ringfleet.api.v1.ClusterService.WatchCluster:output_type -> ringfleet.api.v1.WatchClusterResponse
-	86,  // 142: ringfleet.api.v1.ClusterService.GetNode:output_type -> ringfleet.api.v1.GetNodeResponse
-	89,  // 143: ringfleet.api.v1.ClusterService.DrainNode:output_type -> ringfleet.api.v1.DrainNodeResponse
-	111, // [111:144] is the sub-list for method output_type
-	78,  // [78:111] is the sub-list for method input_type
-	78,  // [78:78] is the sub-list for extension type_name
-	78,  // [78:78] is the sub-list for extension extendee
-	0,   // [0:78] is the sub-list for field type_name
+	27,  // 37: ringfleet.api.v1.EndCallsResponse.calls:type_name -> ringfleet.api.v1.Call
+	27,  // 38: ringfleet.api.v1.SetCallLimitResponse.call:type_name -> ringfleet.api.v1.Call
+	38,  // 39: ringfleet.api.v1.ListMembersResponse.members:type_name -> ringfleet.api.v1.MemberStatus
+	105, // 40: ringfleet.api.v1.MemberStatus.state:type_name -> ringfleet.client.v1.MemberState
+	104, // 41: ringfleet.api.v1.MemberStatus.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
+	99,  // 42: ringfleet.api.v1.AddMemberRequest.timers:type_name -> ringfleet.client.v1.Timers
+	5,   // 43: ringfleet.api.v1.AddMemberResponse.invitation:type_name -> ringfleet.api.v1.Invitation
+	43,  // 44: ringfleet.api.v1.PutRegistrationResponse.registration:type_name -> ringfleet.api.v1.Registration
+	43,  // 45: ringfleet.api.v1.ListRegistrationsResponse.registrations:type_name -> ringfleet.api.v1.Registration
+	54,  // 46: ringfleet.api.v1.TestPushResponse.pushes:type_name -> ringfleet.api.v1.PushRecord
+	54,  // 47: ringfleet.api.v1.ListPushesResponse.pushes:type_name -> ringfleet.api.v1.PushRecord
+	2,   // 48: ringfleet.api.v1.PushRecord.result:type_name -> ringfleet.api.v1.PushResult
+	63,  // 49: ringfleet.api.v1.ExplainResponse.user:type_name -> ringfleet.api.v1.User
+	43,  // 50: ringfleet.api.v1.ExplainResponse.registrations:type_name -> ringfleet.api.v1.Registration
+	59,  // 51: ringfleet.api.v1.ExplainResponse.calls:type_name -> ringfleet.api.v1.CallReport
+	59,  // 52: ringfleet.api.v1.ExplainResponse.outgoing_calls:type_name -> ringfleet.api.v1.CallReport
+	59,  // 53: ringfleet.api.v1.ExplainResponse.failed_outgoing_calls:type_name -> ringfleet.api.v1.CallReport
+	5,   // 54: ringfleet.api.v1.CallReport.invitation:type_name -> ringfleet.api.v1.Invitation
+	60,  // 55: ringfleet.api.v1.CallReport.steps:type_name -> ringfleet.api.v1.CallStep
+	63,  // 56: ringfleet.api.v1.GetUserResponse.user:type_name -> ringfleet.api.v1.User
+	65,  // 57: ringfleet.api.v1.User.devices:type_name -> ringfleet.api.v1.Device
+	64,  // 58: ringfleet.api.v1.User.do_not_disturb:type_name -> ringfleet.api.v1.BusyState
+	64,  // 59: ringfleet.api.v1.User.busy_devices:type_name -> ringfleet.api.v1.BusyState
+	6,   // 60: ringfleet.api.v1.ListUserInvitationsResponse.invitations:type_name -> ringfleet.api.v1.UserInvitation
+	6,   // 61: ringfleet.api.v1.ListUserOutcomesResponse.outcomes:type_name -> ringfleet.api.v1.UserInvitation
+	71,  // 62: ringfleet.api.v1.EndSessionRequest.session:type_name -> ringfleet.api.v1.UserSession
+	98,  // 63: ringfleet.api.v1.ListHistoryRequest.side:type_name -> ringfleet.client.v1.Side
+	77,  // 64: ringfleet.api.v1.ListHistoryResponse.records:type_name -> ringfleet.api.v1.HistoryRecord
+	98,  // 65: ringfleet.api.v1.HistoryRecord.side:type_name -> ringfleet.client.v1.Side
+	5,   // 66: ringfleet.api.v1.HistoryRecord.invitation:type_name -> ringfleet.api.v1.Invitation
+	78,  // 67: ringfleet.api.v1.HistoryRecord.call:type_name -> ringfleet.api.v1.EndedCall
+	103, // 68: ringfleet.api.v1.HistoryRecord.caller_quality:type_name -> ringfleet.client.v1.Quality
+	103, // 69: ringfleet.api.v1.HistoryRecord.callee_quality:type_name -> ringfleet.client.v1.Quality
+	97,  // 70: ringfleet.api.v1.HistoryRecord.members:type_name -> ringfleet.client.v1.CallMember
+	106, // 71: ringfleet.api.v1.EndedCall.reason:type_name -> ringfleet.client.v1.CallEndReason
+	98,  // 72: ringfleet.api.v1.EndedCall.ended_by:type_name -> ringfleet.client.v1.Side
+	85,  // 73: ringfleet.api.v1.GetClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
+	85,  // 74: ringfleet.api.v1.WatchClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
+	86,  // 75: ringfleet.api.v1.Cluster.members:type_name -> ringfleet.api.v1.Member
+	3,   // 76: ringfleet.api.v1.Member.lifecycle:type_name -> ringfleet.api.v1.Lifecycle
+	89,  // 77: ringfleet.api.v1.GetNodeResponse.node:type_name -> ringfleet.api.v1.Node
+	92,  // 78: ringfleet.api.v1.Node.invitations:type_name -> ringfleet.api.v1.Node.InvitationsEntry
+	7,   // 79: ringfleet.api.v1.InvitationService.GetInvitation:input_type -> ringfleet.api.v1.GetInvitationRequest
+	9,   // 80: ringfleet.api.v1.InvitationService.SendInvitation:input_type -> ringfleet.api.v1.SendInvitationRequest
+	11,  // 81: ringfleet.api.v1.InvitationService.CancelInvitation:input_type -> ringfleet.api.v1.CancelInvitationRequest
+	13,  // 82: ringfleet.api.v1.AnswerService.AcceptInvitation:input_type -> ringfleet.api.v1.AcceptInvitationRequest
+	15,  // 83: ringfleet.api.v1.AnswerService.RefuseInvitation:input_type -> ringfleet.api.v1.RefuseInvitationRequest
+	19,  // 84: ringfleet.api.v1.GroupService.SendGroup:input_type -> ringfleet.api.v1.SendGroupRequest
+	21,  // 85: ringfleet.api.v1.GroupService.GetGroup:input_type -> ringfleet.api.v1.GetGroupRequest
+	23,  // 86: ringfleet.api.v1.GroupService.ChangeGroup:input_type -> ringfleet.api.v1.ChangeGroupRequest
+	25,  // 87: ringfleet.api.v1.GroupService.CancelGroup:input_type -> ringfleet.api.v1.CancelGroupRequest
+	28,  // 88: ringfleet.api.v1.CallService.ListUserCalls:input_type -> ringfleet.api.v1.ListUserCallsRequest
+	30,  // 89: ringfleet.api.v1.CallService.HangUp:input_type -> ringfleet.api.v1.HangUpRequest
+	32,  // 90: ringfleet.api.v1.CallService.EndCalls:input_type -> ringfleet.api.v1.EndCallsRequest
+	34,  // 91: ringfleet.api.v1.CallLimitService.SetCallLimit:input_type -> ringfleet.api.v1.SetCallLimitRequest
+	36,  // 92: ringfleet.api.v1.MemberService.ListMembers:input_type -> ringfleet.api.v1.ListMembersRequest
+	39,  // 93: ringfleet.api.v1.MemberService.AddMember:input_type -> ringfleet.api.v1.AddMemberRequest
+	41,  // 94: ringfleet.api.v1.MemberService.RemoveMember:input_type -> ringfleet.api.v1.RemoveMemberRequest
+	44,  // 95: ringfleet.api.v1.PushService.PutRegistration:input_type -> ringfleet.api.v1.PutRegistrationRequest
+	46,  // 96: ringfleet.api.v1.PushService.ListRegistrations:input_type -> ringfleet.api.v1.ListRegistrationsRequest
+	48,  // 97: ringfleet.api.v1.PushService.DeleteRegistrations:input_type -> ringfleet.api.v1.DeleteRegistrationsRequest
+	50,  // 98: ringfleet.api.v1.PushService.TestPush:input_type -> ringfleet.api.v1.TestPushRequest
+	52,  // 99: ringfleet.api.v1.PushService.ListPushes:input_type -> ringfleet.api.v1.ListPushesRequest
+	55,  // 100: ringfleet.api.v1.BusyService.SetUserBusy:input_type -> ringfleet.api.v1.SetUserBusyRequest
+	57,  // 101: ringfleet.api.v1.DiagnosisService.Explain:input_type -> ringfleet.api.v1.ExplainRequest
+	61,  // 102: ringfleet.api.v1.UserService.GetUser:input_type -> ringfleet.api.v1.GetUserRequest
+	66,  // 103: ringfleet.api.v1.UserService.ListUserInvitations:input_type -> ringfleet.api.v1.ListUserInvitationsRequest
+	68,  // 104: ringfleet.api.v1.UserService.ListUserOutcomes:input_type -> ringfleet.api.v1.ListUserOutcomesRequest
+	70,  // 105: ringfleet.api.v1.UserService.EndSession:input_type -> ringfleet.api.v1.EndSessionRequest
+	73,  // 106: ringfleet.api.v1.UserService.EndDevice:input_type -> ringfleet.api.v1.EndDeviceRequest
+	75,  // 107: ringfleet.api.v1.HistoryService.ListHistory:input_type -> ringfleet.api.v1.ListHistoryRequest
+	79,  // 108: ringfleet.api.v1.HistoryService.EraseUser:input_type -> ringfleet.api.v1.EraseUserRequest
+	81,  // 109: ringfleet.api.v1.ClusterService.GetCluster:input_type -> ringfleet.api.v1.GetClusterRequest
+	83,  // 110: ringfleet.api.v1.ClusterService.WatchCluster:input_type -> ringfleet.api.v1.WatchClusterRequest
+	87,  // 111: ringfleet.api.v1.ClusterService.GetNode:input_type -> ringfleet.api.v1.GetNodeRequest
+	90,  // 112: ringfleet.api.v1.ClusterService.DrainNode:input_type -> ringfleet.api.v1.DrainNodeRequest
+	8,   // 113: ringfleet.api.v1.InvitationService.GetInvitation:output_type -> ringfleet.api.v1.GetInvitationResponse
+	10,  // 114: ringfleet.api.v1.InvitationService.SendInvitation:output_type -> ringfleet.api.v1.SendInvitationResponse
+	12,  // 115: ringfleet.api.v1.InvitationService.CancelInvitation:output_type -> ringfleet.api.v1.CancelInvitationResponse
+	14,  // 116: ringfleet.api.v1.AnswerService.AcceptInvitation:output_type -> ringfleet.api.v1.AcceptInvitationResponse
+	16,  // 117: ringfleet.api.v1.AnswerService.RefuseInvitation:output_type -> ringfleet.api.v1.RefuseInvitationResponse
+	20,  // 118: ringfleet.api.v1.GroupService.SendGroup:output_type -> ringfleet.api.v1.SendGroupResponse
+	22,  // 119: ringfleet.api.v1.GroupService.GetGroup:output_type -> ringfleet.api.v1.GetGroupResponse
+	24,  // 120: ringfleet.api.v1.GroupService.ChangeGroup:output_type -> ringfleet.api.v1.ChangeGroupResponse
+	26,  // 121: ringfleet.api.v1.GroupService.CancelGroup:output_type -> ringfleet.api.v1.CancelGroupResponse
+	29,  // 122: ringfleet.api.v1.CallService.ListUserCalls:output_type -> ringfleet.api.v1.ListUserCallsResponse
+	31,  // 123: ringfleet.api.v1.CallService.HangUp:output_type -> ringfleet.api.v1.HangUpResponse
+	33,  // 124: ringfleet.api.v1.CallService.EndCalls:output_type -> ringfleet.api.v1.EndCallsResponse
+	35,  // 125: ringfleet.api.v1.CallLimitService.SetCallLimit:output_type -> ringfleet.api.v1.SetCallLimitResponse
+	37,  // 126: ringfleet.api.v1.MemberService.ListMembers:output_type -> ringfleet.api.v1.ListMembersResponse
+	40,  // 127: ringfleet.api.v1.MemberService.AddMember:output_type -> ringfleet.api.v1.AddMemberResponse
+	42,  // 128: ringfleet.api.v1.MemberService.RemoveMember:output_type -> ringfleet.api.v1.RemoveMemberResponse
+	45,  // 129: ringfleet.api.v1.PushService.PutRegistration:output_type -> ringfleet.api.v1.PutRegistrationResponse
+	47,  // 130: ringfleet.api.v1.PushService.ListRegistrations:output_type -> ringfleet.api.v1.ListRegistrationsResponse
+	49,  // 131: ringfleet.api.v1.PushService.DeleteRegistrations:output_type -> ringfleet.api.v1.DeleteRegistrationsResponse
+	51,  // 132: ringfleet.api.v1.PushService.TestPush:output_type -> ringfleet.api.v1.TestPushResponse
+	53,  // 133: ringfleet.api.v1.PushService.ListPushes:output_type -> ringfleet.api.v1.ListPushesResponse
+	56,  // 134: ringfleet.api.v1.BusyService.SetUserBusy:output_type -> ringfleet.api.v1.SetUserBusyResponse
+	58,  // 135: ringfleet.api.v1.DiagnosisService.Explain:output_type -> ringfleet.api.v1.ExplainResponse
+	62,  // 136: ringfleet.api.v1.UserService.GetUser:output_type -> ringfleet.api.v1.GetUserResponse
+	67,  // 137: ringfleet.api.v1.UserService.ListUserInvitations:output_type -> ringfleet.api.v1.ListUserInvitationsResponse
+	69,  // 138: ringfleet.api.v1.UserService.ListUserOutcomes:output_type -> ringfleet.api.v1.ListUserOutcomesResponse
+	72,  // 139: ringfleet.api.v1.UserService.EndSession:output_type -> ringfleet.api.v1.EndSessionResponse
+	74,  // 140: ringfleet.api.v1.UserService.EndDevice:output_type -> ringfleet.api.v1.EndDeviceResponse
+	76,  // 141: ringfleet.api.v1.HistoryService.ListHistory:output_type -> ringfleet.api.v1.ListHistoryResponse
+	80,  // 142: ringfleet.api.v1.HistoryService.EraseUser:output_type -> ringfleet.api.v1.EraseUserResponse
+	82,  // 143: ringfleet.api.v1.ClusterService.GetCluster:output_type -> ringfleet.api.v1.GetClusterResponse
+	84,  // 144: ringfleet.api.v1.ClusterService.WatchCluster:output_type -> ringfleet.api.v1.WatchClusterResponse
+	88,  // 145: ringfleet.api.v1.ClusterService.GetNode:output_type -> ringfleet.api.v1.GetNodeResponse
+	91,  // 146: ringfleet.api.v1.ClusterService.DrainNode:output_type -> ringfleet.api.v1.DrainNodeResponse
+	113, // [113:147] is the sub-list for method output_type
+	79,  // [79:113] is the sub-list for method input_type
+	79,  // [79:79] is the sub-list for extension type_name
+	79,  // [79:79] is the sub-list for extension extendee
+	0,   // [0:79] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_api_v1_api_proto_init() }
@@ -7142,15 +7285,15 @@ func file_ringfleet_api_v1_api_proto_init() {
 	if File_ringfleet_api_v1_api_proto != nil {
 		return
 	}
-	file_ringfleet_api_v1_api_proto_msgTypes[28].OneofWrappers = []any{}
-	file_ringfleet_api_v1_api_proto_msgTypes[71].OneofWrappers = []any{}
+	file_ringfleet_api_v1_api_proto_msgTypes[30].OneofWrappers = []any{}
+	file_ringfleet_api_v1_api_proto_msgTypes[73].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringfleet_api_v1_api_proto_rawDesc), len(file_ringfleet_api_v1_api_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   87,
+			NumMessages:   89,
 			NumExtensions: 0,
 			NumServices:   12,
 		},

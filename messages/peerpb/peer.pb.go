@@ -7674,7 +7674,9 @@ type DeviceCallsRequest struct {
 	// The home does not wait for the device's report of an answer, for example because an earlier step has waited for it.
 	NoWait bool `protobuf:"varint,17,opt,name=no_wait,json=noWait,proto3" json:"no_wait,omitempty"`
 	// With ring: the transfer has failed, so its callee no longer rings. The members wait only for its return.
-	RingIsOver    bool `protobuf:"varint,18,opt,name=ring_is_over,json=ringIsOver,proto3" json:"ring_is_over,omitempty"`
+	RingIsOver bool `protobuf:"varint,18,opt,name=ring_is_over,json=ringIsOver,proto3" json:"ring_is_over,omitempty"`
+	// Only the calls with this tag. Empty: any tag, or none.
+	WithTag       string `protobuf:"bytes,19,opt,name=with_tag,json=withTag,proto3" json:"with_tag,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7835,6 +7837,309 @@ func (x *DeviceCallsRequest) GetRingIsOver() bool {
 	return false
 }
 
+func (x *DeviceCallsRequest) GetWithTag() string {
+	if x != nil {
+		return x.WithTag
+	}
+	return ""
+}
+
+// StopInvitation is the request of the method StopInvitationHere. It cancels an invitation for the API's EndCalls, also
+// if the send has not reached the node yet.
+type StopInvitation struct {
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	InvitationId []byte                 `protobuf:"bytes,1,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
+	// The caller or the callee. The invitations of other users go on.
+	User string `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"`
+	// The back end has named the id, so the request also stops a send whose question is asked later.
+	Named bool `protobuf:"varint,3,opt,name=named,proto3" json:"named,omitempty"`
+	// The node does not wait for the outcome of an accept that is under way.
+	NoWait        bool `protobuf:"varint,4,opt,name=no_wait,json=noWait,proto3" json:"no_wait,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StopInvitation) Reset() {
+	*x = StopInvitation{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[71]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StopInvitation) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StopInvitation) ProtoMessage() {}
+
+func (x *StopInvitation) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[71]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StopInvitation.ProtoReflect.Descriptor instead.
+func (*StopInvitation) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{71}
+}
+
+func (x *StopInvitation) GetInvitationId() []byte {
+	if x != nil {
+		return x.InvitationId
+	}
+	return nil
+}
+
+func (x *StopInvitation) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *StopInvitation) GetNamed() bool {
+	if x != nil {
+		return x.Named
+	}
+	return false
+}
+
+func (x *StopInvitation) GetNoWait() bool {
+	if x != nil {
+		return x.NoWait
+	}
+	return false
+}
+
+// StoppedInvitation is the response to a StopInvitation.
+type StoppedInvitation struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The node has the invitation.
+	Found bool `protobuf:"varint,1,opt,name=found,proto3" json:"found,omitempty"`
+	// The invitation was live, and the request has canceled it.
+	Canceled bool `protobuf:"varint,2,opt,name=canceled,proto3" json:"canceled,omitempty"`
+	// The invitation was accepted, or still may be.
+	MayBeAccepted bool `protobuf:"varint,3,opt,name=may_be_accepted,json=mayBeAccepted,proto3" json:"may_be_accepted,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StoppedInvitation) Reset() {
+	*x = StoppedInvitation{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[72]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StoppedInvitation) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StoppedInvitation) ProtoMessage() {}
+
+func (x *StoppedInvitation) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[72]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StoppedInvitation.ProtoReflect.Descriptor instead.
+func (*StoppedInvitation) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{72}
+}
+
+func (x *StoppedInvitation) GetFound() bool {
+	if x != nil {
+		return x.Found
+	}
+	return false
+}
+
+func (x *StoppedInvitation) GetCanceled() bool {
+	if x != nil {
+		return x.Canceled
+	}
+	return false
+}
+
+func (x *StoppedInvitation) GetMayBeAccepted() bool {
+	if x != nil {
+		return x.MayBeAccepted
+	}
+	return false
+}
+
+// EndQuery is the request of the method FindEnd. It asks the owner of a user whether EndCalls has stopped a send.
+type EndQuery struct {
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	User         string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	InvitationId []byte                 `protobuf:"bytes,2,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
+	// The group call into which the invitation leads. Empty: there is none.
+	CallId []byte `protobuf:"bytes,3,opt,name=call_id,json=callId,proto3" json:"call_id,omitempty"`
+	Tag    string `protobuf:"bytes,4,opt,name=tag,proto3" json:"tag,omitempty"`
+	// The node that has the send.
+	Node          string `protobuf:"bytes,5,opt,name=node,proto3" json:"node,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EndQuery) Reset() {
+	*x = EndQuery{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[73]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EndQuery) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EndQuery) ProtoMessage() {}
+
+func (x *EndQuery) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[73]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EndQuery.ProtoReflect.Descriptor instead.
+func (*EndQuery) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{73}
+}
+
+func (x *EndQuery) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *EndQuery) GetInvitationId() []byte {
+	if x != nil {
+		return x.InvitationId
+	}
+	return nil
+}
+
+func (x *EndQuery) GetCallId() []byte {
+	if x != nil {
+		return x.CallId
+	}
+	return nil
+}
+
+func (x *EndQuery) GetTag() string {
+	if x != nil {
+		return x.Tag
+	}
+	return ""
+}
+
+func (x *EndQuery) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+// FoundEnd is the response to an EndQuery.
+type FoundEnd struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Found bool                   `protobuf:"varint,1,opt,name=found,proto3" json:"found,omitempty"`
+	// The request has named the id, and not the tag.
+	Named bool `protobuf:"varint,2,opt,name=named,proto3" json:"named,omitempty"`
+	// The time since the request.
+	AgeUs int64  `protobuf:"varint,3,opt,name=age_us,json=ageUs,proto3" json:"age_us,omitempty"`
+	Text  string `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`
+	// The owner may still learn of further requests, from the store or from another node.
+	Incomplete    bool `protobuf:"varint,5,opt,name=incomplete,proto3" json:"incomplete,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FoundEnd) Reset() {
+	*x = FoundEnd{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[74]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FoundEnd) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FoundEnd) ProtoMessage() {}
+
+func (x *FoundEnd) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[74]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FoundEnd.ProtoReflect.Descriptor instead.
+func (*FoundEnd) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{74}
+}
+
+func (x *FoundEnd) GetFound() bool {
+	if x != nil {
+		return x.Found
+	}
+	return false
+}
+
+func (x *FoundEnd) GetNamed() bool {
+	if x != nil {
+		return x.Named
+	}
+	return false
+}
+
+func (x *FoundEnd) GetAgeUs() int64 {
+	if x != nil {
+		return x.AgeUs
+	}
+	return 0
+}
+
+func (x *FoundEnd) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *FoundEnd) GetIncomplete() bool {
+	if x != nil {
+		return x.Incomplete
+	}
+	return false
+}
+
 // RingReminder is the request of the method RemindOfRing. The home of a call's member sends it to the node that should
 // have an invitation into that call.
 type RingReminder struct {
@@ -7852,7 +8157,7 @@ type RingReminder struct {
 
 func (x *RingReminder) Reset() {
 	*x = RingReminder{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[71]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7864,7 +8169,7 @@ func (x *RingReminder) String() string {
 func (*RingReminder) ProtoMessage() {}
 
 func (x *RingReminder) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[71]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7877,7 +8182,7 @@ func (x *RingReminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RingReminder.ProtoReflect.Descriptor instead.
 func (*RingReminder) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{71}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *RingReminder) GetRing() []byte {
@@ -7945,7 +8250,7 @@ type DeviceAdd struct {
 
 func (x *DeviceAdd) Reset() {
 	*x = DeviceAdd{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[72]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7957,7 +8262,7 @@ func (x *DeviceAdd) String() string {
 func (*DeviceAdd) ProtoMessage() {}
 
 func (x *DeviceAdd) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[72]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7970,7 +8275,7 @@ func (x *DeviceAdd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceAdd.ProtoReflect.Descriptor instead.
 func (*DeviceAdd) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{72}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *DeviceAdd) GetUser() string {
@@ -8133,7 +8438,7 @@ type PreparedAdd struct {
 
 func (x *PreparedAdd) Reset() {
 	*x = PreparedAdd{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[73]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8145,7 +8450,7 @@ func (x *PreparedAdd) String() string {
 func (*PreparedAdd) ProtoMessage() {}
 
 func (x *PreparedAdd) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[73]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8158,7 +8463,7 @@ func (x *PreparedAdd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreparedAdd.ProtoReflect.Descriptor instead.
 func (*PreparedAdd) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{73}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *PreparedAdd) GetCallGroup() []byte {
@@ -8194,7 +8499,7 @@ type StandingOrder struct {
 
 func (x *StandingOrder) Reset() {
 	*x = StandingOrder{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[74]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8206,7 +8511,7 @@ func (x *StandingOrder) String() string {
 func (*StandingOrder) ProtoMessage() {}
 
 func (x *StandingOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[74]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8219,7 +8524,7 @@ func (x *StandingOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StandingOrder.ProtoReflect.Descriptor instead.
 func (*StandingOrder) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{74}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *StandingOrder) GetUser() string {
@@ -8305,7 +8610,7 @@ type CallSeat struct {
 
 func (x *CallSeat) Reset() {
 	*x = CallSeat{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[75]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8317,7 +8622,7 @@ func (x *CallSeat) String() string {
 func (*CallSeat) ProtoMessage() {}
 
 func (x *CallSeat) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[75]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8330,7 +8635,7 @@ func (x *CallSeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallSeat.ProtoReflect.Descriptor instead.
 func (*CallSeat) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{75}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *CallSeat) GetDevice() string {
@@ -8522,7 +8827,7 @@ type StandingLimit struct {
 
 func (x *StandingLimit) Reset() {
 	*x = StandingLimit{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[76]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8534,7 +8839,7 @@ func (x *StandingLimit) String() string {
 func (*StandingLimit) ProtoMessage() {}
 
 func (x *StandingLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[76]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8547,7 +8852,7 @@ func (x *StandingLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StandingLimit.ProtoReflect.Descriptor instead.
 func (*StandingLimit) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{76}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *StandingLimit) GetUser() string {
@@ -8587,7 +8892,7 @@ type StandingLogout struct {
 
 func (x *StandingLogout) Reset() {
 	*x = StandingLogout{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[77]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8599,7 +8904,7 @@ func (x *StandingLogout) String() string {
 func (*StandingLogout) ProtoMessage() {}
 
 func (x *StandingLogout) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[77]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8612,7 +8917,7 @@ func (x *StandingLogout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StandingLogout.ProtoReflect.Descriptor instead.
 func (*StandingLogout) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{77}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *StandingLogout) GetUser() string {
@@ -8658,7 +8963,7 @@ type CallLimit struct {
 
 func (x *CallLimit) Reset() {
 	*x = CallLimit{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[78]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8670,7 +8975,7 @@ func (x *CallLimit) String() string {
 func (*CallLimit) ProtoMessage() {}
 
 func (x *CallLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[78]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8683,7 +8988,7 @@ func (x *CallLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallLimit.ProtoReflect.Descriptor instead.
 func (*CallLimit) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{78}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *CallLimit) GetCallId() []byte {
@@ -8713,15 +9018,17 @@ type CallOrder struct {
 	InvitationId []byte                 `protobuf:"bytes,1,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
 	End          *LegEnd                `protobuf:"bytes,2,opt,name=end,proto3" json:"end,omitempty"`
 	// In a group call: the stay that the order ends, and whether the user must stay out.
-	Stay          uint64 `protobuf:"varint,3,opt,name=stay,proto3" json:"stay,omitempty"`
-	Removed       bool   `protobuf:"varint,4,opt,name=removed,proto3" json:"removed,omitempty"`
+	Stay    uint64 `protobuf:"varint,3,opt,name=stay,proto3" json:"stay,omitempty"`
+	Removed bool   `protobuf:"varint,4,opt,name=removed,proto3" json:"removed,omitempty"`
+	// A group call ends for all its members.
+	Everybody     bool `protobuf:"varint,5,opt,name=everybody,proto3" json:"everybody,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CallOrder) Reset() {
 	*x = CallOrder{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[79]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8733,7 +9040,7 @@ func (x *CallOrder) String() string {
 func (*CallOrder) ProtoMessage() {}
 
 func (x *CallOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[79]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8746,7 +9053,7 @@ func (x *CallOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallOrder.ProtoReflect.Descriptor instead.
 func (*CallOrder) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{79}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *CallOrder) GetInvitationId() []byte {
@@ -8773,6 +9080,13 @@ func (x *CallOrder) GetStay() uint64 {
 func (x *CallOrder) GetRemoved() bool {
 	if x != nil {
 		return x.Removed
+	}
+	return false
+}
+
+func (x *CallOrder) GetEverybody() bool {
+	if x != nil {
+		return x.Everybody
 	}
 	return false
 }
@@ -8806,7 +9120,7 @@ type CallGroup struct {
 
 func (x *CallGroup) Reset() {
 	*x = CallGroup{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[80]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8818,7 +9132,7 @@ func (x *CallGroup) String() string {
 func (*CallGroup) ProtoMessage() {}
 
 func (x *CallGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[80]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8831,7 +9145,7 @@ func (x *CallGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallGroup.ProtoReflect.Descriptor instead.
 func (*CallGroup) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{80}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *CallGroup) GetCallId() []byte {
@@ -8963,7 +9277,7 @@ type CallMember struct {
 
 func (x *CallMember) Reset() {
 	*x = CallMember{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[81]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8975,7 +9289,7 @@ func (x *CallMember) String() string {
 func (*CallMember) ProtoMessage() {}
 
 func (x *CallMember) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[81]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8988,7 +9302,7 @@ func (x *CallMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallMember.ProtoReflect.Descriptor instead.
 func (*CallMember) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{81}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *CallMember) GetUser() string {
@@ -9185,7 +9499,7 @@ type CallTally struct {
 
 func (x *CallTally) Reset() {
 	*x = CallTally{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[82]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9197,7 +9511,7 @@ func (x *CallTally) String() string {
 func (*CallTally) ProtoMessage() {}
 
 func (x *CallTally) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[82]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9210,7 +9524,7 @@ func (x *CallTally) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallTally.ProtoReflect.Descriptor instead.
 func (*CallTally) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{82}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *CallTally) GetUntilUs() int64 {
@@ -9250,7 +9564,7 @@ type CallGuest struct {
 
 func (x *CallGuest) Reset() {
 	*x = CallGuest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[83]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9262,7 +9576,7 @@ func (x *CallGuest) String() string {
 func (*CallGuest) ProtoMessage() {}
 
 func (x *CallGuest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[83]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9275,7 +9589,7 @@ func (x *CallGuest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallGuest.ProtoReflect.Descriptor instead.
 func (*CallGuest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{83}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *CallGuest) GetUser() string {
@@ -9318,7 +9632,7 @@ type CallClaim struct {
 
 func (x *CallClaim) Reset() {
 	*x = CallClaim{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[84]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9330,7 +9644,7 @@ func (x *CallClaim) String() string {
 func (*CallClaim) ProtoMessage() {}
 
 func (x *CallClaim) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[84]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9343,7 +9657,7 @@ func (x *CallClaim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallClaim.ProtoReflect.Descriptor instead.
 func (*CallClaim) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{84}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *CallClaim) GetGroup() *CallGroup {
@@ -9373,7 +9687,7 @@ type ClaimQuery struct {
 
 func (x *ClaimQuery) Reset() {
 	*x = ClaimQuery{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[85]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9385,7 +9699,7 @@ func (x *ClaimQuery) String() string {
 func (*ClaimQuery) ProtoMessage() {}
 
 func (x *ClaimQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[85]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9398,7 +9712,7 @@ func (x *ClaimQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimQuery.ProtoReflect.Descriptor instead.
 func (*ClaimQuery) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{85}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *ClaimQuery) GetCallId() []byte {
@@ -9436,7 +9750,7 @@ type CallListing struct {
 
 func (x *CallListing) Reset() {
 	*x = CallListing{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[86]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9448,7 +9762,7 @@ func (x *CallListing) String() string {
 func (*CallListing) ProtoMessage() {}
 
 func (x *CallListing) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[86]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9461,7 +9775,7 @@ func (x *CallListing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallListing.ProtoReflect.Descriptor instead.
 func (*CallListing) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{86}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *CallListing) GetGroup() *CallGroup {
@@ -10157,7 +10471,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x0fPeerTextReceipt\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\rR\x06stream\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\rR\x03seq\x12\x18\n" +
-	"\aoffline\x18\x03 \x01(\bR\aoffline\"\xe2\x04\n" +
+	"\aoffline\x18\x03 \x01(\bR\aoffline\"\xfd\x04\n" +
 	"\x12DeviceCallsRequest\x125\n" +
 	"\x06device\x18\x01 \x01(\v2\x1d.ringfleet.peer.v1.DeviceNameR\x06device\x12#\n" +
 	"\rinvitation_id\x18\x02 \x01(\fR\finvitationId\x12\x12\n" +
@@ -10181,7 +10495,31 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"memberName\x12\x17\n" +
 	"\ano_wait\x18\x11 \x01(\bR\x06noWait\x12 \n" +
 	"\fring_is_over\x18\x12 \x01(\bR\n" +
-	"ringIsOver\"m\n" +
+	"ringIsOver\x12\x19\n" +
+	"\bwith_tag\x18\x13 \x01(\tR\awithTag\"x\n" +
+	"\x0eStopInvitation\x12#\n" +
+	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12\x12\n" +
+	"\x04user\x18\x02 \x01(\tR\x04user\x12\x14\n" +
+	"\x05named\x18\x03 \x01(\bR\x05named\x12\x17\n" +
+	"\ano_wait\x18\x04 \x01(\bR\x06noWait\"m\n" +
+	"\x11StoppedInvitation\x12\x14\n" +
+	"\x05found\x18\x01 \x01(\bR\x05found\x12\x1a\n" +
+	"\bcanceled\x18\x02 \x01(\bR\bcanceled\x12&\n" +
+	"\x0fmay_be_accepted\x18\x03 \x01(\bR\rmayBeAccepted\"\x82\x01\n" +
+	"\bEndQuery\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12#\n" +
+	"\rinvitation_id\x18\x02 \x01(\fR\finvitationId\x12\x17\n" +
+	"\acall_id\x18\x03 \x01(\fR\x06callId\x12\x10\n" +
+	"\x03tag\x18\x04 \x01(\tR\x03tag\x12\x12\n" +
+	"\x04node\x18\x05 \x01(\tR\x04node\"\x81\x01\n" +
+	"\bFoundEnd\x12\x14\n" +
+	"\x05found\x18\x01 \x01(\bR\x05found\x12\x14\n" +
+	"\x05named\x18\x02 \x01(\bR\x05named\x12\x15\n" +
+	"\x06age_us\x18\x03 \x01(\x03R\x05ageUs\x12\x12\n" +
+	"\x04text\x18\x04 \x01(\tR\x04text\x12\x1e\n" +
+	"\n" +
+	"incomplete\x18\x05 \x01(\bR\n" +
+	"incomplete\"m\n" +
 	"\fRingReminder\x12\x12\n" +
 	"\x04ring\x18\x01 \x01(\fR\x04ring\x12\x17\n" +
 	"\aring_ms\x18\x02 \x01(\rR\x06ringMs\x12\x18\n" +
@@ -10267,12 +10605,13 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\tCallLimit\x12\x17\n" +
 	"\acall_id\x18\x01 \x01(\fR\x06callId\x12\x19\n" +
 	"\blimit_us\x18\x02 \x01(\x03R\alimitUs\x12\x18\n" +
-	"\aversion\x18\x03 \x01(\x04R\aversion\"\x8b\x01\n" +
+	"\aversion\x18\x03 \x01(\x04R\aversion\"\xa9\x01\n" +
 	"\tCallOrder\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12+\n" +
 	"\x03end\x18\x02 \x01(\v2\x19.ringfleet.peer.v1.LegEndR\x03end\x12\x12\n" +
 	"\x04stay\x18\x03 \x01(\x04R\x04stay\x12\x18\n" +
-	"\aremoved\x18\x04 \x01(\bR\aremoved\"\x9d\x03\n" +
+	"\aremoved\x18\x04 \x01(\bR\aremoved\x12\x1c\n" +
+	"\teverybody\x18\x05 \x01(\bR\teverybody\"\x9d\x03\n" +
 	"\tCallGroup\x12\x17\n" +
 	"\acall_id\x18\x01 \x01(\fR\x06callId\x12\x16\n" +
 	"\x06caller\x18\x02 \x01(\tR\x06caller\x12\x16\n" +
@@ -10443,7 +10782,7 @@ func file_ringfleet_peer_v1_peer_proto_rawDescGZIP() []byte {
 }
 
 var file_ringfleet_peer_v1_peer_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
-var file_ringfleet_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 87)
+var file_ringfleet_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 91)
 var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(Kind)(0),                  // 0: ringfleet.peer.v1.Kind
 	(LocalState)(0),            // 1: ringfleet.peer.v1.LocalState
@@ -10527,123 +10866,127 @@ var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(*PeerText)(nil),           // 79: ringfleet.peer.v1.PeerText
 	(*PeerTextReceipt)(nil),    // 80: ringfleet.peer.v1.PeerTextReceipt
 	(*DeviceCallsRequest)(nil), // 81: ringfleet.peer.v1.DeviceCallsRequest
-	(*RingReminder)(nil),       // 82: ringfleet.peer.v1.RingReminder
-	(*DeviceAdd)(nil),          // 83: ringfleet.peer.v1.DeviceAdd
-	(*PreparedAdd)(nil),        // 84: ringfleet.peer.v1.PreparedAdd
-	(*StandingOrder)(nil),      // 85: ringfleet.peer.v1.StandingOrder
-	(*CallSeat)(nil),           // 86: ringfleet.peer.v1.CallSeat
-	(*StandingLimit)(nil),      // 87: ringfleet.peer.v1.StandingLimit
-	(*StandingLogout)(nil),     // 88: ringfleet.peer.v1.StandingLogout
-	(*CallLimit)(nil),          // 89: ringfleet.peer.v1.CallLimit
-	(*CallOrder)(nil),          // 90: ringfleet.peer.v1.CallOrder
-	(*CallGroup)(nil),          // 91: ringfleet.peer.v1.CallGroup
-	(*CallMember)(nil),         // 92: ringfleet.peer.v1.CallMember
-	(*CallTally)(nil),          // 93: ringfleet.peer.v1.CallTally
-	(*CallGuest)(nil),          // 94: ringfleet.peer.v1.CallGuest
-	(*CallClaim)(nil),          // 95: ringfleet.peer.v1.CallClaim
-	(*ClaimQuery)(nil),         // 96: ringfleet.peer.v1.ClaimQuery
-	(*CallListing)(nil),        // 97: ringfleet.peer.v1.CallListing
+	(*StopInvitation)(nil),     // 82: ringfleet.peer.v1.StopInvitation
+	(*StoppedInvitation)(nil),  // 83: ringfleet.peer.v1.StoppedInvitation
+	(*EndQuery)(nil),           // 84: ringfleet.peer.v1.EndQuery
+	(*FoundEnd)(nil),           // 85: ringfleet.peer.v1.FoundEnd
+	(*RingReminder)(nil),       // 86: ringfleet.peer.v1.RingReminder
+	(*DeviceAdd)(nil),          // 87: ringfleet.peer.v1.DeviceAdd
+	(*PreparedAdd)(nil),        // 88: ringfleet.peer.v1.PreparedAdd
+	(*StandingOrder)(nil),      // 89: ringfleet.peer.v1.StandingOrder
+	(*CallSeat)(nil),           // 90: ringfleet.peer.v1.CallSeat
+	(*StandingLimit)(nil),      // 91: ringfleet.peer.v1.StandingLimit
+	(*StandingLogout)(nil),     // 92: ringfleet.peer.v1.StandingLogout
+	(*CallLimit)(nil),          // 93: ringfleet.peer.v1.CallLimit
+	(*CallOrder)(nil),          // 94: ringfleet.peer.v1.CallOrder
+	(*CallGroup)(nil),          // 95: ringfleet.peer.v1.CallGroup
+	(*CallMember)(nil),         // 96: ringfleet.peer.v1.CallMember
+	(*CallTally)(nil),          // 97: ringfleet.peer.v1.CallTally
+	(*CallGuest)(nil),          // 98: ringfleet.peer.v1.CallGuest
+	(*CallClaim)(nil),          // 99: ringfleet.peer.v1.CallClaim
+	(*ClaimQuery)(nil),         // 100: ringfleet.peer.v1.ClaimQuery
+	(*CallListing)(nil),        // 101: ringfleet.peer.v1.CallListing
 }
 var file_ringfleet_peer_v1_peer_proto_depIdxs = []int32{
-	0,  // 0: ringfleet.peer.v1.Envelope.kind:type_name -> ringfleet.peer.v1.Kind
-	66, // 1: ringfleet.peer.v1.Mark.from:type_name -> ringfleet.peer.v1.Member
-	66, // 2: ringfleet.peer.v1.Lease.from:type_name -> ringfleet.peer.v1.Member
-	14, // 3: ringfleet.peer.v1.Lease.revocations:type_name -> ringfleet.peer.v1.Revocation
-	19, // 4: ringfleet.peer.v1.Terms.timers:type_name -> ringfleet.peer.v1.Timers
-	21, // 5: ringfleet.peer.v1.Terms.adder:type_name -> ringfleet.peer.v1.Adder
-	44, // 6: ringfleet.peer.v1.Outcomes.outcomes:type_name -> ringfleet.peer.v1.RememberedOutcome
-	48, // 7: ringfleet.peer.v1.TakeEventsRequest.events:type_name -> ringfleet.peer.v1.Event
-	30, // 8: ringfleet.peer.v1.ActivityList.users:type_name -> ringfleet.peer.v1.UserActivity
-	31, // 9: ringfleet.peer.v1.UserActivity.devices:type_name -> ringfleet.peer.v1.ActivityDevice
-	67, // 10: ringfleet.peer.v1.HomeLookRequest.device:type_name -> ringfleet.peer.v1.DeviceName
-	34, // 11: ringfleet.peer.v1.HomeLookResponse.devices:type_name -> ringfleet.peer.v1.KnownDevice
-	35, // 12: ringfleet.peer.v1.HomeLookResponse.invitations:type_name -> ringfleet.peer.v1.KnownInvitation
-	20, // 13: ringfleet.peer.v1.KnownInvitation.terms:type_name -> ringfleet.peer.v1.Terms
-	4,  // 14: ringfleet.peer.v1.KnownInvitation.stage:type_name -> ringfleet.peer.v1.Stage
-	5,  // 15: ringfleet.peer.v1.KnownInvitation.outcome:type_name -> ringfleet.peer.v1.Outcome
-	67, // 16: ringfleet.peer.v1.SayForRequest.device:type_name -> ringfleet.peer.v1.DeviceName
-	39, // 17: ringfleet.peer.v1.AgentCall.invitations:type_name -> ringfleet.peer.v1.AgentInvitation
-	21, // 18: ringfleet.peer.v1.AgentCall.adder:type_name -> ringfleet.peer.v1.Adder
-	6,  // 19: ringfleet.peer.v1.RememberedOutcome.side:type_name -> ringfleet.peer.v1.Side
-	5,  // 20: ringfleet.peer.v1.RememberedOutcome.outcome:type_name -> ringfleet.peer.v1.Outcome
-	1,  // 21: ringfleet.peer.v1.RememberedOutcome.local:type_name -> ringfleet.peer.v1.LocalState
-	45, // 22: ringfleet.peer.v1.RememberedOutcome.members:type_name -> ringfleet.peer.v1.RememberedMember
-	7,  // 23: ringfleet.peer.v1.Event.kind:type_name -> ringfleet.peer.v1.EventKind
-	2,  // 24: ringfleet.peer.v1.Event.remote:type_name -> ringfleet.peer.v1.RemoteState
-	5,  // 25: ringfleet.peer.v1.Event.outcome:type_name -> ringfleet.peer.v1.Outcome
-	1,  // 26: ringfleet.peer.v1.Event.local:type_name -> ringfleet.peer.v1.LocalState
-	77, // 27: ringfleet.peer.v1.Event.call_end:type_name -> ringfleet.peer.v1.LegEnd
-	50, // 28: ringfleet.peer.v1.Event.group_call:type_name -> ringfleet.peer.v1.EventCall
-	51, // 29: ringfleet.peer.v1.Event.member:type_name -> ringfleet.peer.v1.EventMember
-	49, // 30: ringfleet.peer.v1.Event.callees:type_name -> ringfleet.peer.v1.EventCallee
-	5,  // 31: ringfleet.peer.v1.EventCallee.outcome:type_name -> ringfleet.peer.v1.Outcome
-	1,  // 32: ringfleet.peer.v1.EventCallee.local:type_name -> ringfleet.peer.v1.LocalState
-	53, // 33: ringfleet.peer.v1.Replicas.entries:type_name -> ringfleet.peer.v1.ReplicaEntry
-	54, // 34: ringfleet.peer.v1.Replicas.acks:type_name -> ringfleet.peer.v1.ReplicaAck
-	8,  // 35: ringfleet.peer.v1.NodeMeta.lifecycle:type_name -> ringfleet.peer.v1.Lifecycle
-	60, // 36: ringfleet.peer.v1.GossipMessage.probe:type_name -> ringfleet.peer.v1.Probe
-	61, // 37: ringfleet.peer.v1.GossipMessage.probe_answer:type_name -> ringfleet.peer.v1.ProbeAnswer
-	59, // 38: ringfleet.peer.v1.GossipMessage.connections:type_name -> ringfleet.peer.v1.Connections
-	57, // 39: ringfleet.peer.v1.GossipMessage.ping:type_name -> ringfleet.peer.v1.Ping
-	58, // 40: ringfleet.peer.v1.GossipMessage.pong:type_name -> ringfleet.peer.v1.Pong
-	9,  // 41: ringfleet.peer.v1.HelloAnswer.refusal:type_name -> ringfleet.peer.v1.Refusal
-	65, // 42: ringfleet.peer.v1.HomeMessage.from:type_name -> ringfleet.peer.v1.HomeAddress
-	65, // 43: ringfleet.peer.v1.HomeMessage.to:type_name -> ringfleet.peer.v1.HomeAddress
-	10, // 44: ringfleet.peer.v1.HomeMessage.route:type_name -> ringfleet.peer.v1.HomeRoute
-	69, // 45: ringfleet.peer.v1.HomeMessage.register:type_name -> ringfleet.peer.v1.Register
-	70, // 46: ringfleet.peer.v1.HomeMessage.registered:type_name -> ringfleet.peer.v1.Registered
-	71, // 47: ringfleet.peer.v1.HomeMessage.sync:type_name -> ringfleet.peer.v1.Sync
-	66, // 48: ringfleet.peer.v1.HomeAddress.node:type_name -> ringfleet.peer.v1.Member
-	67, // 49: ringfleet.peer.v1.HomeAddress.device:type_name -> ringfleet.peer.v1.DeviceName
-	66, // 50: ringfleet.peer.v1.Place.node:type_name -> ringfleet.peer.v1.Member
-	68, // 51: ringfleet.peer.v1.Register.place:type_name -> ringfleet.peer.v1.Place
-	68, // 52: ringfleet.peer.v1.Registered.place:type_name -> ringfleet.peer.v1.Place
-	6,  // 53: ringfleet.peer.v1.Sync.side:type_name -> ringfleet.peer.v1.Side
-	72, // 54: ringfleet.peer.v1.Sync.facts:type_name -> ringfleet.peer.v1.Facts
-	20, // 55: ringfleet.peer.v1.Facts.invite:type_name -> ringfleet.peer.v1.Terms
-	68, // 56: ringfleet.peer.v1.Facts.caller:type_name -> ringfleet.peer.v1.Place
-	1,  // 57: ringfleet.peer.v1.Facts.caller_end:type_name -> ringfleet.peer.v1.LocalState
-	73, // 58: ringfleet.peer.v1.Facts.recipients:type_name -> ringfleet.peer.v1.Recipient
-	74, // 59: ringfleet.peer.v1.Facts.decision:type_name -> ringfleet.peer.v1.Decision
-	68, // 60: ringfleet.peer.v1.Recipient.place:type_name -> ringfleet.peer.v1.Place
-	3,  // 61: ringfleet.peer.v1.Recipient.reply:type_name -> ringfleet.peer.v1.Request
-	2,  // 62: ringfleet.peer.v1.Recipient.end:type_name -> ringfleet.peer.v1.RemoteState
-	5,  // 63: ringfleet.peer.v1.Decision.outcome:type_name -> ringfleet.peer.v1.Outcome
-	65, // 64: ringfleet.peer.v1.CallEnvelope.from:type_name -> ringfleet.peer.v1.HomeAddress
-	65, // 65: ringfleet.peer.v1.CallEnvelope.to:type_name -> ringfleet.peer.v1.HomeAddress
-	10, // 66: ringfleet.peer.v1.CallEnvelope.route:type_name -> ringfleet.peer.v1.HomeRoute
-	76, // 67: ringfleet.peer.v1.CallEnvelope.sync:type_name -> ringfleet.peer.v1.LegSync
-	78, // 68: ringfleet.peer.v1.CallEnvelope.text:type_name -> ringfleet.peer.v1.CallText
-	79, // 69: ringfleet.peer.v1.CallEnvelope.peer_text:type_name -> ringfleet.peer.v1.PeerText
-	80, // 70: ringfleet.peer.v1.CallEnvelope.peer_receipt:type_name -> ringfleet.peer.v1.PeerTextReceipt
-	90, // 71: ringfleet.peer.v1.CallEnvelope.order:type_name -> ringfleet.peer.v1.CallOrder
-	97, // 72: ringfleet.peer.v1.CallEnvelope.listing:type_name -> ringfleet.peer.v1.CallListing
-	95, // 73: ringfleet.peer.v1.CallEnvelope.claim:type_name -> ringfleet.peer.v1.CallClaim
-	89, // 74: ringfleet.peer.v1.CallEnvelope.limit:type_name -> ringfleet.peer.v1.CallLimit
-	6,  // 75: ringfleet.peer.v1.LegSync.side:type_name -> ringfleet.peer.v1.Side
-	77, // 76: ringfleet.peer.v1.LegSync.end:type_name -> ringfleet.peer.v1.LegEnd
-	86, // 77: ringfleet.peer.v1.LegSync.own:type_name -> ringfleet.peer.v1.CallSeat
-	86, // 78: ringfleet.peer.v1.LegSync.yours:type_name -> ringfleet.peer.v1.CallSeat
-	91, // 79: ringfleet.peer.v1.LegSync.group:type_name -> ringfleet.peer.v1.CallGroup
-	94, // 80: ringfleet.peer.v1.LegSync.guests:type_name -> ringfleet.peer.v1.CallGuest
-	77, // 81: ringfleet.peer.v1.LegSync.your_end:type_name -> ringfleet.peer.v1.LegEnd
-	6,  // 82: ringfleet.peer.v1.LegEnd.by:type_name -> ringfleet.peer.v1.Side
-	67, // 83: ringfleet.peer.v1.DeviceCallsRequest.device:type_name -> ringfleet.peer.v1.DeviceName
-	21, // 84: ringfleet.peer.v1.DeviceCallsRequest.adder:type_name -> ringfleet.peer.v1.Adder
-	21, // 85: ringfleet.peer.v1.DeviceAdd.adder:type_name -> ringfleet.peer.v1.Adder
-	89, // 86: ringfleet.peer.v1.StandingLimit.limit:type_name -> ringfleet.peer.v1.CallLimit
-	77, // 87: ringfleet.peer.v1.CallOrder.end:type_name -> ringfleet.peer.v1.LegEnd
-	92, // 88: ringfleet.peer.v1.CallGroup.members:type_name -> ringfleet.peer.v1.CallMember
-	93, // 89: ringfleet.peer.v1.CallGroup.earlier:type_name -> ringfleet.peer.v1.CallTally
-	93, // 90: ringfleet.peer.v1.CallMember.earlier:type_name -> ringfleet.peer.v1.CallTally
-	77, // 91: ringfleet.peer.v1.CallMember.end:type_name -> ringfleet.peer.v1.LegEnd
-	91, // 92: ringfleet.peer.v1.CallClaim.group:type_name -> ringfleet.peer.v1.CallGroup
-	91, // 93: ringfleet.peer.v1.CallListing.group:type_name -> ringfleet.peer.v1.CallGroup
-	94, // [94:94] is the sub-list for method output_type
-	94, // [94:94] is the sub-list for method input_type
-	94, // [94:94] is the sub-list for extension type_name
-	94, // [94:94] is the sub-list for extension extendee
-	0,  // [0:94] is the sub-list for field type_name
+	0,   // 0: ringfleet.peer.v1.Envelope.kind:type_name -> ringfleet.peer.v1.Kind
+	66,  // 1: ringfleet.peer.v1.Mark.from:type_name -> ringfleet.peer.v1.Member
+	66,  // 2: ringfleet.peer.v1.Lease.from:type_name -> ringfleet.peer.v1.Member
+	14,  // 3: ringfleet.peer.v1.Lease.revocations:type_name -> ringfleet.peer.v1.Revocation
+	19,  // 4: ringfleet.peer.v1.Terms.timers:type_name -> ringfleet.peer.v1.Timers
+	21,  // 5: ringfleet.peer.v1.Terms.adder:type_name -> ringfleet.peer.v1.Adder
+	44,  // 6: ringfleet.peer.v1.Outcomes.outcomes:type_name -> ringfleet.peer.v1.RememberedOutcome
+	48,  // 7: ringfleet.peer.v1.TakeEventsRequest.events:type_name -> ringfleet.peer.v1.Event
+	30,  // 8: ringfleet.peer.v1.ActivityList.users:type_name -> ringfleet.peer.v1.UserActivity
+	31,  // 9: ringfleet.peer.v1.UserActivity.devices:type_name -> ringfleet.peer.v1.ActivityDevice
+	67,  // 10: ringfleet.peer.v1.HomeLookRequest.device:type_name -> ringfleet.peer.v1.DeviceName
+	34,  // 11: ringfleet.peer.v1.HomeLookResponse.devices:type_name -> ringfleet.peer.v1.KnownDevice
+	35,  // 12: ringfleet.peer.v1.HomeLookResponse.invitations:type_name -> ringfleet.peer.v1.KnownInvitation
+	20,  // 13: ringfleet.peer.v1.KnownInvitation.terms:type_name -> ringfleet.peer.v1.Terms
+	4,   // 14: ringfleet.peer.v1.KnownInvitation.stage:type_name -> ringfleet.peer.v1.Stage
+	5,   // 15: ringfleet.peer.v1.KnownInvitation.outcome:type_name -> ringfleet.peer.v1.Outcome
+	67,  // 16: ringfleet.peer.v1.SayForRequest.device:type_name -> ringfleet.peer.v1.DeviceName
+	39,  // 17: ringfleet.peer.v1.AgentCall.invitations:type_name -> ringfleet.peer.v1.AgentInvitation
+	21,  // 18: ringfleet.peer.v1.AgentCall.adder:type_name -> ringfleet.peer.v1.Adder
+	6,   // 19: ringfleet.peer.v1.RememberedOutcome.side:type_name -> ringfleet.peer.v1.Side
+	5,   // 20: ringfleet.peer.v1.RememberedOutcome.outcome:type_name -> ringfleet.peer.v1.Outcome
+	1,   // 21: ringfleet.peer.v1.RememberedOutcome.local:type_name -> ringfleet.peer.v1.LocalState
+	45,  // 22: ringfleet.peer.v1.RememberedOutcome.members:type_name -> ringfleet.peer.v1.RememberedMember
+	7,   // 23: ringfleet.peer.v1.Event.kind:type_name -> ringfleet.peer.v1.EventKind
+	2,   // 24: ringfleet.peer.v1.Event.remote:type_name -> ringfleet.peer.v1.RemoteState
+	5,   // 25: ringfleet.peer.v1.Event.outcome:type_name -> ringfleet.peer.v1.Outcome
+	1,   // 26: ringfleet.peer.v1.Event.local:type_name -> ringfleet.peer.v1.LocalState
+	77,  // 27: ringfleet.peer.v1.Event.call_end:type_name -> ringfleet.peer.v1.LegEnd
+	50,  // 28: ringfleet.peer.v1.Event.group_call:type_name -> ringfleet.peer.v1.EventCall
+	51,  // 29: ringfleet.peer.v1.Event.member:type_name -> ringfleet.peer.v1.EventMember
+	49,  // 30: ringfleet.peer.v1.Event.callees:type_name -> ringfleet.peer.v1.EventCallee
+	5,   // 31: ringfleet.peer.v1.EventCallee.outcome:type_name -> ringfleet.peer.v1.Outcome
+	1,   // 32: ringfleet.peer.v1.EventCallee.local:type_name -> ringfleet.peer.v1.LocalState
+	53,  // 33: ringfleet.peer.v1.Replicas.entries:type_name -> ringfleet.peer.v1.ReplicaEntry
+	54,  // 34: ringfleet.peer.v1.Replicas.acks:type_name -> ringfleet.peer.v1.ReplicaAck
+	8,   // 35: ringfleet.peer.v1.NodeMeta.lifecycle:type_name -> ringfleet.peer.v1.Lifecycle
+	60,  // 36: ringfleet.peer.v1.GossipMessage.probe:type_name -> ringfleet.peer.v1.Probe
+	61,  // 37: ringfleet.peer.v1.GossipMessage.probe_answer:type_name -> ringfleet.peer.v1.ProbeAnswer
+	59,  // 38: ringfleet.peer.v1.GossipMessage.connections:type_name -> ringfleet.peer.v1.Connections
+	57,  // 39: ringfleet.peer.v1.GossipMessage.ping:type_name -> ringfleet.peer.v1.Ping
+	58,  // 40: ringfleet.peer.v1.GossipMessage.pong:type_name -> ringfleet.peer.v1.Pong
+	9,   // 41: ringfleet.peer.v1.HelloAnswer.refusal:type_name -> ringfleet.peer.v1.Refusal
+	65,  // 42: ringfleet.peer.v1.HomeMessage.from:type_name -> ringfleet.peer.v1.HomeAddress
+	65,  // 43: ringfleet.peer.v1.HomeMessage.to:type_name -> ringfleet.peer.v1.HomeAddress
+	10,  // 44: ringfleet.peer.v1.HomeMessage.route:type_name -> ringfleet.peer.v1.HomeRoute
+	69,  // 45: ringfleet.peer.v1.HomeMessage.register:type_name -> ringfleet.peer.v1.Register
+	70,  // 46: ringfleet.peer.v1.HomeMessage.registered:type_name -> ringfleet.peer.v1.Registered
+	71,  // 47: ringfleet.peer.v1.HomeMessage.sync:type_name -> ringfleet.peer.v1.Sync
+	66,  // 48: ringfleet.peer.v1.HomeAddress.node:type_name -> ringfleet.peer.v1.Member
+	67,  // 49: ringfleet.peer.v1.HomeAddress.device:type_name -> ringfleet.peer.v1.DeviceName
+	66,  // 50: ringfleet.peer.v1.Place.node:type_name -> ringfleet.peer.v1.Member
+	68,  // 51: ringfleet.peer.v1.Register.place:type_name -> ringfleet.peer.v1.Place
+	68,  // 52: ringfleet.peer.v1.Registered.place:type_name -> ringfleet.peer.v1.Place
+	6,   // 53: ringfleet.peer.v1.Sync.side:type_name -> ringfleet.peer.v1.Side
+	72,  // 54: ringfleet.peer.v1.Sync.facts:type_name -> ringfleet.peer.v1.Facts
+	20,  // 55: ringfleet.peer.v1.Facts.invite:type_name -> ringfleet.peer.v1.Terms
+	68,  // 56: ringfleet.peer.v1.Facts.caller:type_name -> ringfleet.peer.v1.Place
+	1,   // 57: ringfleet.peer.v1.Facts.caller_end:type_name -> ringfleet.peer.v1.LocalState
+	73,  // 58: ringfleet.peer.v1.Facts.recipients:type_name -> ringfleet.peer.v1.Recipient
+	74,  // 59: ringfleet.peer.v1.Facts.decision:type_name -> ringfleet.peer.v1.Decision
+	68,  // 60: ringfleet.peer.v1.Recipient.place:type_name -> ringfleet.peer.v1.Place
+	3,   // 61: ringfleet.peer.v1.Recipient.reply:type_name -> ringfleet.peer.v1.Request
+	2,   // 62: ringfleet.peer.v1.Recipient.end:type_name -> ringfleet.peer.v1.RemoteState
+	5,   // 63: ringfleet.peer.v1.Decision.outcome:type_name -> ringfleet.peer.v1.Outcome
+	65,  // 64: ringfleet.peer.v1.CallEnvelope.from:type_name -> ringfleet.peer.v1.HomeAddress
+	65,  // 65: ringfleet.peer.v1.CallEnvelope.to:type_name -> ringfleet.peer.v1.HomeAddress
+	10,  // 66: ringfleet.peer.v1.CallEnvelope.route:type_name -> ringfleet.peer.v1.HomeRoute
+	76,  // 67: ringfleet.peer.v1.CallEnvelope.sync:type_name -> ringfleet.peer.v1.LegSync
+	78,  // 68: ringfleet.peer.v1.CallEnvelope.text:type_name -> ringfleet.peer.v1.CallText
+	79,  // 69: ringfleet.peer.v1.CallEnvelope.peer_text:type_name -> ringfleet.peer.v1.PeerText
+	80,  // 70: ringfleet.peer.v1.CallEnvelope.peer_receipt:type_name -> ringfleet.peer.v1.PeerTextReceipt
+	94,  // 71: ringfleet.peer.v1.CallEnvelope.order:type_name -> ringfleet.peer.v1.CallOrder
+	101, // 72: ringfleet.peer.v1.CallEnvelope.listing:type_name -> ringfleet.peer.v1.CallListing
+	99,  // 73: ringfleet.peer.v1.CallEnvelope.claim:type_name -> ringfleet.peer.v1.CallClaim
+	93,  // 74: ringfleet.peer.v1.CallEnvelope.limit:type_name -> ringfleet.peer.v1.CallLimit
+	6,   // 75: ringfleet.peer.v1.LegSync.side:type_name -> ringfleet.peer.v1.Side
+	77,  // 76: ringfleet.peer.v1.LegSync.end:type_name -> ringfleet.peer.v1.LegEnd
+	90,  // 77: ringfleet.peer.v1.LegSync.own:type_name -> ringfleet.peer.v1.CallSeat
+	90,  // 78: ringfleet.peer.v1.LegSync.yours:type_name -> ringfleet.peer.v1.CallSeat
+	95,  // 79: ringfleet.peer.v1.LegSync.group:type_name -> ringfleet.peer.v1.CallGroup
+	98,  // 80: ringfleet.peer.v1.LegSync.guests:type_name -> ringfleet.peer.v1.CallGuest
+	77,  // 81: ringfleet.peer.v1.LegSync.your_end:type_name -> ringfleet.peer.v1.LegEnd
+	6,   // 82: ringfleet.peer.v1.LegEnd.by:type_name -> ringfleet.peer.v1.Side
+	67,  // 83: ringfleet.peer.v1.DeviceCallsRequest.device:type_name -> ringfleet.peer.v1.DeviceName
+	21,  // 84: ringfleet.peer.v1.DeviceCallsRequest.adder:type_name -> ringfleet.peer.v1.Adder
+	21,  // 85: ringfleet.peer.v1.DeviceAdd.adder:type_name -> ringfleet.peer.v1.Adder
+	93,  // 86: ringfleet.peer.v1.StandingLimit.limit:type_name -> ringfleet.peer.v1.CallLimit
+	77,  // 87: ringfleet.peer.v1.CallOrder.end:type_name -> ringfleet.peer.v1.LegEnd
+	96,  // 88: ringfleet.peer.v1.CallGroup.members:type_name -> ringfleet.peer.v1.CallMember
+	97,  // 89: ringfleet.peer.v1.CallGroup.earlier:type_name -> ringfleet.peer.v1.CallTally
+	97,  // 90: ringfleet.peer.v1.CallMember.earlier:type_name -> ringfleet.peer.v1.CallTally
+	77,  // 91: ringfleet.peer.v1.CallMember.end:type_name -> ringfleet.peer.v1.LegEnd
+	95,  // 92: ringfleet.peer.v1.CallClaim.group:type_name -> ringfleet.peer.v1.CallGroup
+	95,  // 93: ringfleet.peer.v1.CallListing.group:type_name -> ringfleet.peer.v1.CallGroup
+	94,  // [94:94] is the sub-list for method output_type
+	94,  // [94:94] is the sub-list for method input_type
+	94,  // [94:94] is the sub-list for extension type_name
+	94,  // [94:94] is the sub-list for extension extendee
+	0,   // [0:94] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_peer_v1_peer_proto_init() }
@@ -10688,7 +11031,7 @@ func file_ringfleet_peer_v1_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringfleet_peer_v1_peer_proto_rawDesc), len(file_ringfleet_peer_v1_peer_proto_rawDesc)),
 			NumEnums:      11,
-			NumMessages:   87,
+			NumMessages:   91,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

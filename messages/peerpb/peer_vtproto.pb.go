@@ -2692,6 +2692,16 @@ func (m *CallOrder) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Everybody {
+		i--
+		if m.Everybody {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x28
+	}
 	if m.Removed {
 		i--
 		if m.Removed {
@@ -4467,6 +4477,9 @@ func (m *CallOrder) SizeVT() (n int) {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Stay))
 	}
 	if m.Removed {
+		n += 2
+	}
+	if m.Everybody {
 		n += 2
 	}
 	n += len(m.unknownFields)
@@ -11713,6 +11726,26 @@ func (m *CallOrder) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 				}
 			}
 			m.Removed = bool(v != 0)
+		case 5:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Everybody", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Everybody = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

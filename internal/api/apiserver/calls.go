@@ -56,6 +56,32 @@ func (s calls) HangUp(
 	return do[apipb.HangUpResponse](ctx, s.Server, to, rpc.HangUp, r)
 }
 
+// EndCalls implements apipbconnect.CallServiceHandler.
+func (s calls) EndCalls(
+	ctx context.Context, r *connect.Request[apipb.EndCallsRequest],
+) (*connect.Response[apipb.EndCallsResponse], error) {
+	to, err := targetOfUser("user", r.Msg.GetUser())
+	if err != nil {
+		return nil, err
+	}
+	hasID, hasTag := r.Msg.GetInvitationId() != "", r.Msg.GetTag() != ""
+	switch {
+	case hasID == hasTag:
+		return nil, invalid("want either invitation_id or tag")
+	case !invitation.ValidText(r.Msg.GetTag(), invitation.MaxTag):
+		return nil, invalid("tag: want at most %d bytes of UTF-8", invitation.MaxTag)
+	case !invitation.ValidText(r.Msg.GetText(), invitation.MaxEndText):
+		return nil, invalid("text: want at most %d bytes of UTF-8", invitation.MaxEndText)
+	case hasID:
+		id, err := parseIDField(r.Msg.GetInvitationId())
+		if err != nil {
+			return nil, err
+		}
+		r.Msg.InvitationId = id.String()
+	}
+	return do[apipb.EndCallsResponse](ctx, s.Server, to, rpc.EndCalls, r)
+}
+
 // SetCallLimit implements apipbconnect.CallLimitServiceHandler.
 func (s calls) SetCallLimit(
 	ctx context.Context, r *connect.Request[apipb.SetCallLimitRequest],

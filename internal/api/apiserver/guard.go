@@ -34,6 +34,7 @@ var scopes = map[string]string{
 	apipbconnect.GroupServiceCancelGroupProcedure:           ScopeCall,
 	apipbconnect.CallServiceListUserCallsProcedure:          ScopeRead,
 	apipbconnect.CallServiceHangUpProcedure:                 ScopeCall,
+	apipbconnect.CallServiceEndCallsProcedure:               ScopeCall,
 	apipbconnect.PushServicePutRegistrationProcedure:        ScopeCall,
 	apipbconnect.PushServiceListRegistrationsProcedure:      ScopeRead,
 	apipbconnect.PushServiceDeleteRegistrationsProcedure:    ScopeCall,

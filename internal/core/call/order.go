@@ -30,7 +30,7 @@ const orderInquiries = uint8(len(inquiryGaps) + 1)
 // Order is the back end's wish to end calls of one user.
 type Order struct {
 	ID     invitation.ID            // zero: all calls that were answered before the order
-	Device invitation.Device        // "": on all devices
+	Device invitation.Device        // "": on all devices. An order of EndCalls has a [pseudonym.Ending]
 	Age    time.Duration            // the time since the order
 	Reason invitation.CallEndReason // CallHungUp, or CallLoggedOut if the back end has ended the session
 	Text   string
@@ -46,6 +46,8 @@ type Ordered struct {
 	// In a group an order ends one stay of its user. An order that names the call also keeps the user out.
 	Stay    uint64
 	Removed bool
+	// Everybody is set if a group call ends for all its members.
+	Everybody bool
 }
 
 // end returns the end of a call in which the order's user has the given side.
@@ -68,9 +70,11 @@ func Enforce(orders []Order, e *Envelope) *Envelope {
 	}
 	for i := range orders {
 		o := &orders[i]
-		if o.ends(in, e.To.Device.User) {
+		everybody := o.endsForAll(in, e.To.Device.User)
+		if everybody || o.ends(in, e.To.Device.User) {
 			return &Envelope{From: e.To, To: e.From, Order: &Ordered{
 				ID: in.ID, End: o.end(opposite(in.Side)), Stay: in.Yours.Stay, Removed: in.Group != nil && o.ID == in.ID,
+				Everybody: everybody && in.Group != nil,
 			}}
 		}
 	}
@@ -91,8 +95,7 @@ func keepOut(orders []Order, e *Envelope) *Envelope {
 	return nil
 }
 
-// ends reports whether the order is for the seat of the user to whom a Sync is sent. The first two users have entered
-// at the same time, and the sender knows its own clock best.
+// ends reports whether the order is for the seat of the user to whom a Sync is sent.
 func (o *Order) ends(in *Sync, user invitation.User) bool {
 	if !pseudonym.Covers(o.Device, user, in.Yours.Device) {
 		return false
@@ -103,6 +106,27 @@ func (o *Order) ends(in *Sync, user invitation.User) bool {
 	if !o.ID.IsZero() {
 		return o.ID == in.ID
 	}
+	return o.followsEntry(in, user)
+}
+
+// endsForAll reports whether the order is from EndCalls, and is for the call of a Sync to the user.
+func (o *Order) endsForAll(in *Sync, user invitation.User) bool {
+	if o.Device == "" {
+		return false
+	}
+	if !o.ID.IsZero() {
+		return o.ID == in.ID && pseudonym.Covers(o.Device, user, pseudonym.Ending(user, ""))
+	}
+	tag := in.Identity.Tag
+	if in.Group != nil {
+		tag = in.Group.Tag
+	}
+	return tag != "" && o.followsEntry(in, user) && pseudonym.Covers(o.Device, user, pseudonym.Ending(user, tag))
+}
+
+// followsEntry reports whether the user to whom a Sync is sent has entered the call before the order. The first two
+// users have entered at the same time, and the sender knows its own clock best.
+func (o *Order) followsEntry(in *Sync, user invitation.User) bool {
 	if in.Own.Stay == in.Yours.Stay {
 		return in.Own.Talk > o.Age
 	}
@@ -148,6 +172,8 @@ func (h *Home) receiveOrder(s *Step, e *Envelope) {
 	}
 	switch p := l.member(e.From.Device.User); {
 	case p == nil:
+	case o.Everybody:
+		l.endForAll(s, o.End)
 	case o.Removed:
 		l.remove(s.Now, p, &o.End)
 	case p.Stay != o.Stay:
@@ -182,18 +208,19 @@ func (h *Home) Remove(s *Step, id invitation.ID, user invitation.User, text stri
 // EndForAll ends a group call of this device for all its members, on behalf of the back end. It also removes the users who
 // ring. It reports whether the device was in that call.
 func (h *Home) EndForAll(s *Step, id invitation.ID, text string) bool {
-	return h.atCall(s, id, func(l *leg) {
-		end := protocol.CallEnd{Reason: invitation.CallHungUp, Text: text}
-		if l.group != nil && l.may(standing.Describe) {
-			l.group.removed = true
-			for _, m := range l.describeGroup(s.Now).Members[1:] {
-				if m.Status == ticket.Seated || m.Rings {
-					l.remove(s.Now, l.entryFor(s.Now, m.User), &end)
-				}
+	return h.atCall(s, id, func(l *leg) { l.endForAll(s, protocol.CallEnd{Reason: invitation.CallHungUp, Text: text}) })
+}
+
+func (l *leg) endForAll(s *Step, end protocol.CallEnd) {
+	if l.group != nil && l.may(standing.Describe) {
+		l.group.removed = true
+		for _, m := range l.describeGroup(s.Now).Members[1:] {
+			if m.Status == ticket.Seated || m.Rings {
+				l.remove(s.Now, l.entryFor(s.Now, m.User), &end)
 			}
 		}
-		l.endCall(s, end, endedHere)
-	})
+	}
+	l.endCall(s, end, endedHere)
 }
 
 // knows reports whether another user is in the call, has been in it, or rings for it.

@@ -75,6 +75,16 @@ func (v *Invitation) requestCancel(s *Step, call *protocol.Call) {
 	v.answerWithNotice(s, call, invitation.AlreadyEnd)
 }
 
+// Stop cancels the invitation on behalf of the back end, and reports whether it was live and not yet canceled. A
+// confirm outranks this cancel like any other. The next input or Update acts on it.
+func (v *Invitation) Stop() bool {
+	if v.facts.Cancel != invitation.NoReason || v.state.Stage == protocol.Ended {
+		return false
+	}
+	v.facts.Cancel = invitation.CallerCanceled
+	return true
+}
+
 // answerWithNotice answers a request at once, with the current state.
 func (v *Invitation) answerWithNotice(s *Step, call *protocol.Call, err invitation.CallError) {
 	n := v.notice(s.Now)

@@ -12,11 +12,6 @@ func (h *Home) SetConfig(config *session.Config) { h.config = config }
 // Config returns the settings of the home, which must not be changed.
 func (h *Home) Config() *session.Config { return h.config }
 
-// resumes reports whether a send repeats one that a node has already answered.
-func resumes(send *protocol.Call) bool {
-	return send.Resumed != nil && send.Resumed.Local != invitation.LocalIdle
-}
-
 // accountOf returns whose limits a send counts toward. The agent sends for the back end, but also the adds of the
 // user's devices. send is nil for a report.
 func (h *Home) accountOf(send *protocol.Call) account {
@@ -57,14 +52,14 @@ func (h *Home) checkSend(now Time, send *protocol.Call, senders *Senders) (count
 		return false, protocol.Answer{Error: invitation.InvalidArgument}
 	}
 	from, limits := h.accountOf(send), h.limitsOf(send)
-	userAtLimit := !resumes(send) && senders.live(from) >= limits.MaxOutgoing
+	userAtLimit := !send.Continues() && senders.live(from) >= limits.MaxOutgoing
 	if userAtLimit || !h.mayResume() || !h.canAddOutgoing() {
 		return false, protocol.Answer{
 			Error: invitation.LimitExceeded, Refusal: &invitation.Refusal{Cause: invitation.OutgoingLimit},
 		}
 	}
 	repeatedInOverload := send.Resumed != nil && senders.overloaded()
-	if resumes(send) || repeatedInOverload {
+	if send.Continues() || repeatedInOverload {
 		return false, protocol.Answer{}
 	}
 	if wait, why := senders.allow(from, send.Callee, send.Group, now, limits); why != "" {

@@ -58,7 +58,7 @@ type Call struct {
 
 	// AskedAt is when may-invite was asked about the send, in Unix milliseconds by the node's wall clock. A request of
 	// the back end that ends calls by their tag stops the send if it was made after this time. Only the gateway sets it,
-	// and only for a send with a tag; 0: it is not known.
+	// and only for a send with a tag.
 	AskedAt int64
 }
 
@@ -69,6 +69,9 @@ func (c *Call) About(user invitation.User, device invitation.Device) invitation.
 	}
 	return c.ID
 }
+
+// Continues reports whether a send repeats an invitation that a node has begun before.
+func (c *Call) Continues() bool { return c.Resumed != nil && c.Resumed.Local != invitation.LocalIdle }
 
 // Resumed is the state that a device includes when it repeats a send for a server that may have lost the invitation.
 // The device does that on a [Retell], and whenever the send was not answered. A server that knows the invitation

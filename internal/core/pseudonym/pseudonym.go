@@ -54,6 +54,12 @@ func Session(user invitation.User, session string) string {
 	return fmt.Sprintf("%x", sha256.Sum256([]byte("session\n"+string(user)+"\n"+session)))
 }
 
+// Ending returns the name that an order of the API's EndCalls has in place of a device. The tag is "" if the order
+// names an id. No device can have that name, because it has a slash.
+func Ending(user invitation.User, tag string) invitation.Device {
+	return invitation.Device(fmt.Sprintf("end/%x", sha256.Sum256([]byte("end\n"+string(user)+"\n"+tag))))
+}
+
 // Covers reports whether the device in an order, which may be "" or a pseudonym, includes a device of the user.
 func Covers(ordered invitation.Device, user invitation.User, device invitation.Device) bool {
 	if ordered == "" || ordered == device {

@@ -151,8 +151,8 @@ func (u *Users) EndCalls(ctx context.Context, user invitation.User, device invit
 
 // order ends calls at the homes of a user's devices, and remembers the order for the calls that have no home now.
 func (u *Users) order(ctx context.Context, user invitation.User, o call.Order) ([]*apipb.Call, error) {
-	if ctx.Err() != nil { // for example after a pause of this node: the user may be in another call by now
-		return nil, apierror.Unavailable("the request timed out before it was handled: retry")
+	if err := checkInTime(ctx); err != nil {
+		return nil, err
 	}
 	awaitCopy := u.Orders.Put(user, o)
 	r := &peerpb.DeviceCallsRequest{Text: o.Text, LoggedOut: o.Reason == invitation.CallLoggedOut}
@@ -170,6 +170,15 @@ func (u *Users) order(ctx context.Context, user invitation.User, o call.Order) (
 		awaitCopy(ctx)
 	}
 	return calls, err
+}
+
+// checkInTime rejects an order whose request has timed out, for example during a pause of this node. The user may be in
+// another call by now.
+func checkInTime(ctx context.Context) error {
+	if ctx.Err() != nil {
+		return apierror.Unavailable("the request timed out before it was handled: retry")
+	}
+	return nil
 }
 
 func noSuchCall() error {

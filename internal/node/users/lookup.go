@@ -38,13 +38,15 @@ type Users struct {
 	Replicas  *replication.Group
 	Grace     time.Duration
 	CallGrace time.Duration
-	Linger    time.Duration // how long the outcomes of invitations are remembered
-	HasRooms  bool          // calls have rooms on a LiveKit server
+	Linger    time.Duration     // how long the outcomes of invitations are remembered
+	Timers    invitation.Timers // the deployment's
+	HasRooms  bool              // calls have rooms on a LiveKit server
 
 	WallClock    func() time.Time
 	DoNotDisturb func(invitation.User) facts.Busy // for a user in this node's part of the directory
 
 	silent silentShards // see askDirectory
+	passed passedSends  // see findEnd
 }
 
 // Register registers the handlers for the queries of other nodes with u.Remote.
@@ -63,6 +65,10 @@ func (u *Users) Register() {
 	rpc.Handle(u.Remote, rpc.ListCallsHere, u.listCallsHere, rpc.ReadOnly)
 	rpc.Handle(u.Remote, rpc.HangUp, u.hangUp)
 	rpc.Handle(u.Remote, rpc.HangUpHere, u.hangUpHere)
+	rpc.Handle(u.Remote, rpc.EndCalls, u.endAtAnyStage)
+	rpc.Handle(u.Remote, rpc.EndAnswered, u.endAnsweredForPeer)
+	rpc.Handle(u.Remote, rpc.StopInvitationHere, u.stopInvitationHere, rpc.Idempotent)
+	rpc.Handle(u.Remote, rpc.FindEnd, u.findEnd, rpc.ReadOnly)
 	rpc.Handle(u.Remote, rpc.SetCallLimit, u.setCallLimit)
 	rpc.Handle(u.Remote, rpc.LimitCallHere, u.limitCallHere)
 	rpc.Handle(u.Remote, rpc.ListMembers, u.listMembers, rpc.ReadOnly)

@@ -19,6 +19,9 @@ func reportDue(c *call.Summary) bool { return c.ReportDue }
 
 // selects reports whether a request is about a call.
 func selects(r *peerpb.DeviceCallsRequest, c *call.Summary) bool {
+	if tag := r.GetWithTag(); tag != "" && tag != c.Tag {
+		return false
+	}
 	only := r.GetInvitationId()
 	return len(only) == 0 || slices.Equal(only, c.ID[:]) || slices.Equal(only, c.CallID[:])
 }

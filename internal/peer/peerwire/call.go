@@ -38,6 +38,7 @@ func (s *callScratch) envelopeMessage(e *call.Envelope) (*peerpb.CallEnvelope, e
 	case e.Order != nil:
 		p.Message = &peerpb.CallEnvelope_Order{Order: &peerpb.CallOrder{
 			InvitationId: idBytes(e.Order.ID), End: legEndMessage(&e.Order.End), Stay: e.Order.Stay, Removed: e.Order.Removed,
+			Everybody: e.Order.Everybody,
 		}}
 	case e.Limit != nil:
 		p.Message = &peerpb.CallEnvelope_Limit{Limit: CallLimitMessage(e.Limit)}
@@ -130,7 +131,8 @@ func callOrderOf(p *peerpb.CallOrder) (*call.Ordered, error) {
 	if end == nil {
 		return nil, malformed("an order without an end")
 	}
-	return &call.Ordered{ID: id, End: *end, Stay: p.GetStay(), Removed: p.GetRemoved()}, errors.Join(idErr, endErr)
+	o := &call.Ordered{ID: id, End: *end, Stay: p.GetStay(), Removed: p.GetRemoved(), Everybody: p.GetEverybody()}
+	return o, errors.Join(idErr, endErr)
 }
 
 // CallLimitMessage converts a limit for an envelope or for a replicated table.

@@ -34,6 +34,7 @@ func init() {
 			Group: &call.GroupSync{Group: group, Guests: []call.Guest{{User: "carol", After: 4, For: time.Second}}, YourEnd: &end},
 		}},
 		"order_removal": {Order: &call.Ordered{ID: sampleID, End: end, Stay: 3, Removed: true}},
+		"order_for_all": {Order: &call.Ordered{ID: sampleID, End: end, Everybody: true}},
 		"claim":         {Claim: &call.Claim{Group: &group, Rejects: true}},
 		"listing":       {Listing: &call.Listing{Group: &group, Withdrawn: true}},
 		"listing_rings": {Listing: &call.Listing{Group: &group, Invitation: sampleID}},

@@ -13,6 +13,7 @@ const (
 	CancelGroup         = "CancelGroup"
 	ListUserCalls       = "ListUserCalls"
 	HangUp              = "HangUp"
+	EndCalls            = "EndCalls"
 	SetCallLimit        = "SetCallLimit"
 	ListMembers         = "ListMembers"
 	AddMember           = "AddMember"
@@ -97,6 +98,13 @@ const (
 	// FindHangUp asks the owner of a user whether it remembers the HangUp in the request. Its response is a
 	// peerpb.PreparedAdd, which is empty if it does not.
 	FindHangUp = "FindHangUp"
+
+	// EndAnswered is the part of EndCalls that concerns answered calls, for another user of such a call.
+	EndAnswered = "EndAnswered"
+	// StopInvitationHere is the part of EndCalls that concerns one invitation. Its request is a peerpb.StopInvitation.
+	StopInvitationHere = "StopInvitationHere"
+	// FindEnd asks the owner of a user whether EndCalls has stopped a send. Its request is a peerpb.EndQuery.
+	FindEnd = "FindEnd"
 
 	// ListPushesHere does the same as ListPushes for the records of one node.
 	ListPushesHere = "ListPushesHere"

@@ -91,6 +91,8 @@ const (
 	CallServiceListUserCallsProcedure = "/ringfleet.api.v1.CallService/ListUserCalls"
 	// CallServiceHangUpProcedure is the fully-qualified name of the CallService's HangUp RPC.
 	CallServiceHangUpProcedure = "/ringfleet.api.v1.CallService/HangUp"
+	// CallServiceEndCallsProcedure is the fully-qualified name of the CallService's EndCalls RPC.
+	CallServiceEndCallsProcedure = "/ringfleet.api.v1.CallService/EndCalls"
 	// CallLimitServiceSetCallLimitProcedure is the fully-qualified name of the CallLimitService's
 	// SetCallLimit RPC.
 	CallLimitServiceSetCallLimitProcedure = "/ringfleet.api.v1.CallLimitService/SetCallLimit"
@@ -578,6 +580,9 @@ type CallServiceClient interface {
 	// HangUp ends a call of a user, or all of them, for both sides. It is not an error if there is none. A group call
 	// goes on without the user, who cannot come back if the request names that call. Scope call.
 	HangUp(context.Context, *connect.Request[apipb.HangUpRequest]) (*connect.Response[apipb.HangUpResponse], error)
+	// EndCalls ends the calls of a user that have an id or a tag, at any stage: while may-invite decides, while they ring,
+	// and after the answer. A group call ends for all its members. It is not an error if there is none. Scope call.
+	EndCalls(context.Context, *connect.Request[apipb.EndCallsRequest]) (*connect.Response[apipb.EndCallsResponse], error)
 }
 
 // NewCallServiceClient constructs a client for the ringfleet.api.v1.CallService service. By
@@ -605,6 +610,13 @@ func NewCallServiceClient(httpClient connect.HTTPClient, baseURL string, opts ..
 			connect.WithIdempotency(connect.IdempotencyIdempotent),
 			connect.WithClientOptions(opts...),
 		),
+		endCalls: connect.NewClient[apipb.EndCallsRequest, apipb.EndCallsResponse](
+			httpClient,
+			baseURL+CallServiceEndCallsProcedure,
+			connect.WithSchema(callServiceMethods.ByName("EndCalls")),
+			connect.WithIdempotency(connect.IdempotencyIdempotent),
+			connect.WithClientOptions(opts...),
+		),
 	}
 }
 
@@ -612,6 +624,7 @@ func NewCallServiceClient(httpClient connect.HTTPClient, baseURL string, opts ..
 type callServiceClient struct {
 	listUserCalls *connect.Client[apipb.ListUserCallsRequest, apipb.ListUserCallsResponse]
 	hangUp        *connect.Client[apipb.HangUpRequest, apipb.HangUpResponse]
+	endCalls      *connect.Client[apipb.EndCallsRequest, apipb.EndCallsResponse]
 }
 
 // ListUserCalls calls ringfleet.api.v1.CallService.ListUserCalls.
@@ -624,6 +637,11 @@ func (c *callServiceClient) HangUp(ctx context.Context, req *connect.Request[api
 	return c.hangUp.CallUnary(ctx, req)
 }
 
+// EndCalls calls ringfleet.api.v1.CallService.EndCalls.
+func (c *callServiceClient) EndCalls(ctx context.Context, req *connect.Request[apipb.EndCallsRequest]) (*connect.Response[apipb.EndCallsResponse], error) {
+	return c.endCalls.CallUnary(ctx, req)
+}
+
 // CallServiceHandler is an implementation of the ringfleet.api.v1.CallService service.
 type CallServiceHandler interface {
 	// ListUserCalls returns the calls that a user's devices are in. Scope read.
@@ -631,6 +649,9 @@ type CallServiceHandler interface {
 	// HangUp ends a call of a user, or all of them, for both sides. It is not an error if there is none. A group call
 	// goes on without the user, who cannot come back if the request names that call. Scope call.
 	HangUp(context.Context, *connect.Request[apipb.HangUpRequest]) (*connect.Response[apipb.HangUpResponse], error)
+	// EndCalls ends the calls of a user that have an id or a tag, at any stage: while may-invite decides, while they ring,
+	// and after the answer. A group call ends for all its members. It is not an error if there is none. Scope call.
+	EndCalls(context.Context, *connect.Request[apipb.EndCallsRequest]) (*connect.Response[apipb.EndCallsResponse], error)
 }
 
 // NewCallServiceHandler builds an HTTP handler from the service implementation. It returns the path
@@ -654,12 +675,21 @@ func NewCallServiceHandler(svc CallServiceHandler, opts ...connect.HandlerOption
 		connect.WithIdempotency(connect.IdempotencyIdempotent),
 		connect.WithHandlerOptions(opts...),
 	)
+	callServiceEndCallsHandler := connect.NewUnaryHandler(
+		CallServiceEndCallsProcedure,
+		svc.EndCalls,
+		connect.WithSchema(callServiceMethods.ByName("EndCalls")),
+		connect.WithIdempotency(connect.IdempotencyIdempotent),
+		connect.WithHandlerOptions(opts...),
+	)
 	return "/ringfleet.api.v1.CallService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case CallServiceListUserCallsProcedure:
 			callServiceListUserCallsHandler.ServeHTTP(w, r)
 		case CallServiceHangUpProcedure:
 			callServiceHangUpHandler.ServeHTTP(w, r)
+		case CallServiceEndCallsProcedure:
+			callServiceEndCallsHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -675,6 +705,10 @@ func (UnimplementedCallServiceHandler) ListUserCalls(context.Context, *connect.R
 
 func (UnimplementedCallServiceHandler) HangUp(context.Context, *connect.Request[apipb.HangUpRequest]) (*connect.Response[apipb.HangUpResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("ringfleet.api.v1.CallService.HangUp is not implemented"))
+}
+
+func (UnimplementedCallServiceHandler) EndCalls(context.Context, *connect.Request[apipb.EndCallsRequest]) (*connect.Response[apipb.EndCallsResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("ringfleet.api.v1.CallService.EndCalls is not implemented"))
 }
 
 // CallLimitServiceClient is a client for the ringfleet.api.v1.CallLimitService service.

@@ -13,6 +13,7 @@ export const procedures = {
   cancelGroup: "/ringfleet.api.v1.GroupService/CancelGroup",
   listUserCalls: "/ringfleet.api.v1.CallService/ListUserCalls",
   hangUp: "/ringfleet.api.v1.CallService/HangUp",
+  endCalls: "/ringfleet.api.v1.CallService/EndCalls",
   setCallLimit: "/ringfleet.api.v1.CallLimitService/SetCallLimit",
   listMembers: "/ringfleet.api.v1.MemberService/ListMembers",
   addMember: "/ringfleet.api.v1.MemberService/AddMember",

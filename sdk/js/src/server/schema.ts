@@ -57,6 +57,11 @@ export interface FullApi {
    */
   hangUp(request: HangUpRequest, options?: RequestOptions): Promise<HangUpResponse>;
   /**
+   * EndCalls ends the calls of a user that have an id or a tag, at any stage: while may-invite decides, while they
+   * ring, and after the answer. A group call ends for all its members. It is not an error if there is none. Scope call.
+   */
+  endCalls(request: EndCallsRequest, options?: RequestOptions): Promise<EndCallsResponse>;
+  /**
    * SetCallLimit sets, changes or removes the time limit of a call. NOT_FOUND: no node has such a call of this user.
    * Scope call.
    */
@@ -566,6 +571,29 @@ export interface HangUpRequest {
 /** HangUpResponse has the calls that this request has ended, as they were before. */
 export interface HangUpResponse {
   calls?: Call[];
+}
+
+/** EndCallsRequest names a user, and either one call or a tag. */
+export interface EndCallsRequest {
+  /** The caller or the callee. */
+  user?: string;
+  /** The invitation's id or uuid, but not its callUuid, or the id of a group call. */
+  invitationId?: string;
+  /** The request ends the calls with this tag, unless may-invite is asked about them after the request. */
+  tag?: string;
+  /** For the apps of a call that was answered, at most 256 bytes. */
+  text?: string;
+}
+
+/**
+ * EndCallsResponse has what this request has ended. It does not list a call that was still being decided, or whose node
+ * was lost, although that call ends, too.
+ */
+export interface EndCallsResponse {
+  /** The calls that had been answered, as they were before. */
+  calls?: Call[];
+  /** The invitations that had not been answered. */
+  canceledInvitationIds?: string[];
 }
 
 /** SetCallLimitRequest names a call and its new time limit. */
