@@ -258,6 +258,7 @@ type Outcome struct {
 	Callee       invitation.User
 	CalleeDevice invitation.Device // the device that answered; "" if none did
 	ChannelID    string
+	Tag          string // see [invitation.Decision.Tag]
 	Outcome      invitation.Outcome
 	Local        invitation.LocalState // the caller's final state
 	LocalCode    invitation.LocalError // the caller's error code

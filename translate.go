@@ -131,7 +131,7 @@ func outcomeOf(s homes.Stage) Outcome {
 		ID: terms.ID, Caller: terms.Caller, CallerDevice: terms.CallerDevice(),
 		Callee: terms.Callee, CalleeDevice: v.Chosen,
 		ChannelID: terms.ChannelID, Outcome: v.Outcome, Local: state, LocalCode: code, Reason: reason,
-		Duration: s.Now.Sub(s.Sent),
+		Duration: s.Now.Sub(s.Sent), Tag: terms.Tag,
 	}
 }
 

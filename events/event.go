@@ -84,6 +84,10 @@ type Data struct {
 	// In the events of an invitation, group_ended, call_ended, member_joined, member_left.
 	ChannelID string `json:"channel_id,omitempty"`
 
+	// Tag is the text that may-invite or the request to the API has given the call. Do not pass it on to a device.
+	// In the events of an invitation, group_ended, call_ended, member_joined, member_left.
+	Tag string `json:"tag,omitempty"`
+
 	// Content is the text that the caller has sent with the invitation. It is included only with `--events-content`.
 	// In the events of an invitation.
 	Content string `json:"content,omitempty"` // see [Config.Content]
@@ -350,6 +354,8 @@ type Bill struct {
 	TalkMs int64 `json:"talk_ms"`
 	// Estimated is set if `talk_ms` is an estimate. See docs/apps/long-calls.md#records-that-you-can-bill-by.
 	Estimated bool `json:"estimated,omitempty"`
+	// Tag is the tag of the call, if it has one.
+	Tag string `json:"tag,omitempty"`
 }
 
 // AllBills returns [Data.Bills], or nil if the event has none.

@@ -185,7 +185,7 @@ func isURL(text string) bool {
 
 func (o *apiOptions) validate(words []string) error {
 	const anID = "an invitation's id"
-	const things = `"invitation ID", "user ID", "calls USER", "history PREFIX" or "group USER KEY"`
+	const things = `"invitation ID", "user ID", "calls USER", "history PREFIX", "tag TAG" or "group USER KEY"`
 	command, rest := words[0], words[1:]
 	n := apiCommands[command]
 	if command == "get" || command == "cancel" {
@@ -203,12 +203,14 @@ func (o *apiOptions) validate(words []string) error {
 			"why": "a user, or " + anID, "push": `"test USER"`, "limit": "a user, " + anID + ", and a time",
 			"end-calls": "a user, and either " + anID + " or --tag",
 		}[command])
-	case command == "get" && !slices.Contains([]string{"invitation", "user", "calls", "history", "group"}, rest[0]):
+	case command == "get" && !slices.Contains([]string{"invitation", "user", "calls", "history", "tag", "group"}, rest[0]):
 		return fmt.Errorf("get %s: want %s", rest[0], things)
 	case command == "get" && rest[0] == "history" && rest[1] == "":
 		return errors.New(`get history: want the start of a user id, such as "acme:"`)
 	case command == "end-calls" && (len(rest) == 2) == (o.tag != ""):
 		return errors.New("end-calls: want either " + anID + " or --tag")
+	case command == "get" && rest[0] == "tag" && rest[1] == "":
+		return errors.New("get tag: want a tag")
 	case command == "push" && rest[0] != "test":
 		return fmt.Errorf(`push %s: want "push test USER"`, rest[0])
 	case command == "send" && (o.from == "" || len(o.to) == 0 || o.key == ""):
@@ -353,7 +355,9 @@ func (c *apiClient) runCommand(ctx context.Context, words []string) error {
 		case "user":
 			return c.getUser(ctx, words[2])
 		case "history":
-			return c.getHistory(ctx, words[2])
+			return c.getHistory(ctx, words[2], "")
+		case "tag":
+			return c.getHistory(ctx, "", words[2])
 		case "calls":
 			return c.getCalls(ctx, words[2])
 		case "group":
@@ -413,14 +417,14 @@ func (c *apiClient) runCommand(ctx context.Context, words []string) error {
 func (o *apiOptions) send() *apipb.SendInvitationRequest {
 	return &apipb.SendInvitationRequest{
 		Caller: o.from, Key: o.key, Callee: o.to[0], Content: o.content, ChannelId: o.channel, Timers: o.timersMessage(),
-		Important: o.important, CallerName: o.name, CallerPicture: o.picture, Video: o.video,
+		Important: o.important, CallerName: o.name, CallerPicture: o.picture, Video: o.video, Tag: o.tag,
 	}
 }
 
 func (o *apiOptions) sendGroup() *apipb.SendGroupRequest {
 	return &apipb.SendGroupRequest{
 		Caller: o.from, Key: o.key, Callees: o.to, Content: o.content, ChannelId: o.channel, Timers: o.timersMessage(),
-		Open: o.open, CallerName: o.name, CallerPicture: o.picture, Video: o.video,
+		Open: o.open, CallerName: o.name, CallerPicture: o.picture, Video: o.video, Tag: o.tag,
 	}
 }
 

@@ -89,18 +89,23 @@ func mediaTimes(r *apipb.HistoryRecord) string {
 	return text(r.CallerMediaMs) + "/" + text(r.CalleeMediaMs)
 }
 
-// getHistory prints the newest calls of the users with a prefix. It joins pages, because they may be short.
-func (c *apiClient) getHistory(ctx context.Context, prefix string) error {
+// getHistory prints the newest calls of the users with a prefix, or with a tag. It joins pages, because they may be
+// short.
+func (c *apiClient) getHistory(ctx context.Context, prefix, tag string) error {
 	all := &apipb.ListHistoryResponse{UserPrefix: prefix}
 	for range maxPages {
 		r, err := c.history.ListHistory(ctx, connect.NewRequest(&apipb.ListHistoryRequest{
-			UserPrefix: prefix, PageSize: uint32(pageSize - len(all.GetRecords())), PageToken: all.GetNextPageToken(),
+			UserPrefix: prefix, Tag: tag,
+			PageSize: uint32(pageSize - len(all.GetRecords())), PageToken: all.GetNextPageToken(),
 		}))
 		if err != nil {
 			return err
 		}
 		if r.Msg.GetUserPrefix() != prefix {
 			return errors.New("this node cannot list the history by a prefix: upgrade it")
+		}
+		if records := r.Msg.GetRecords(); tag != "" && len(records) > 0 && records[0].GetInvitation().GetTag() != tag {
+			return errors.New("this node cannot list the history by a tag: upgrade it")
 		}
 		all.Records = append(all.Records, r.Msg.GetRecords()...)
 		all.NextPageToken = r.Msg.GetNextPageToken()

@@ -75,6 +75,7 @@ Over the API of a node, for the whole cluster:
   ringctl get calls USER       a user's calls in progress
   ringctl get history PREFIX   the last 100 stored calls of the users whose ids start
                                with PREFIX, such as acme:
+  ringctl get tag TAG          the last 100 stored calls with a tag
   ringctl hang-up USER [ID]    end a user's calls, or one, with --response TEXT
   ringctl end-calls USER ID    end a call at any stage, for all its users; with
                                --tag TAG in place of ID, the user's calls with that tag
@@ -94,7 +95,7 @@ Flags of these:
   --token FILE    file with the API or operator token; "-" reads RINGCTL_TOKEN
   --output FORM   table (default), or json: one line for each answer
 More flags of send:
-  --content TEXT, --channel ID
+  --content TEXT, --channel ID, --tag TEXT
   --name TEXT, --picture URL, --video    what the callee's screen shows
   --open          all callees of the team may join
   --important     ring even if the callee is busy

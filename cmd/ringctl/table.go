@@ -36,6 +36,7 @@ func (c *apiClient) invitation(i *apipb.Invitation) {
 		{"VIDEO", yes[i.GetVideo()]},
 		{"MISSED", yes[i.GetMissed()]},
 		{"CHANNEL", i.GetChannelId()},
+		{"TAG", i.GetTag()},
 		{"CONTENT", i.GetContent()},
 		{"RESPONSE", i.GetResponse()},
 	} {

@@ -37,9 +37,10 @@ func (n *Node) withAskBack(c gateway.Config) gateway.Config {
 }
 
 func (n *Node) decide(ctx context.Context, q invitation.Question) (invitation.Decision, error) {
-	refused, done := false, n.events.Asking(&q)
-	defer func() { done(refused) }() // the hook may panic after it has reserved something
+	refused, tag, done := false, "", n.events.Asking(&q)
+	defer func() { done(refused, tag) }() // the hook may panic after it has reserved something
 	d, err := n.hooks.Decide(ctx, q)
+	tag = d.Tag
 	if err == nil {
 		refused = !d.Allow
 	} else if refusal, ok := errors.AsType[*invitation.Refusal](err); ok {

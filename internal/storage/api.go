@@ -37,7 +37,7 @@ func (s *Storage) listHistory(ctx context.Context, r *apipb.ListHistoryRequest) 
 	records, next, err := s.page(ctx, sqlstore.Query{
 		User: invitation.User(r.GetUser()), Side: invitation.Side(r.GetSide()), Unanswered: r.GetUnanswered(),
 		Since: timeOf(r.GetSinceTimeMs()), Until: timeOf(r.GetUntilTimeMs()), Limit: int(r.GetPageSize()),
-		UserPrefix: r.GetUserPrefix(), ID: id,
+		UserPrefix: r.GetUserPrefix(), ID: id, Tag: r.GetTag(),
 	}, r.GetPageToken())
 	if errors.Is(err, invitation.InvalidArgument) {
 		return nil, apierror.Call(invitation.InvalidArgument, "page_token: want the next_page_token of the page before")
@@ -69,7 +69,7 @@ func recordMessage(r *sqlstore.Record, user invitation.User) *apipb.HistoryRecor
 			Stage: apipb.Stage_STAGE_ENDED, Outcome: apipb.Outcome(r.Outcome), Reason: clientpb.Reason(r.Reason),
 			LocalState: clientpb.LocalInvitationState(r.Local), LocalError: clientpb.LocalInvitationError(r.LocalCode),
 			SentTimeMs: rpc.TimeMs(r.Sent), EndedTimeMs: rpc.TimeMs(r.Ended), Video: r.Video, Missed: r.Unanswered,
-			Team:       r.Team,
+			Team: r.Team, Tag: r.Tag,
 			CallerName: r.CallerProfile.Name, CallerPicture: r.CallerProfile.Picture,
 			CalleeName: r.CalleeProfile.Name, CalleePicture: r.CalleeProfile.Picture,
 		},

@@ -39,7 +39,7 @@ func (s *Storage) page(ctx context.Context, q sqlstore.Query, token string) ([]s
 		return nil, "", err
 	}
 	var next string
-	if q.UserPrefix != "" {
+	if q.UserPrefix != "" && q.Tag == "" { // a tag has an index
 		horizon, err := s.config.Store.Horizon(ctx, q, prefixSearch)
 		if err != nil {
 			return nil, "", err

@@ -424,7 +424,9 @@ type Invitation struct {
 	Members []*clientpb.CallMember `protobuf:"bytes,29,rep,name=members,proto3" json:"members,omitempty"`
 	// While an invitation into a group call has no outcome: the id of that call. AcceptInvitation cannot take such an
 	// invitation.
-	CallId        string `protobuf:"bytes,30,opt,name=call_id,json=callId,proto3" json:"call_id,omitempty"`
+	CallId string `protobuf:"bytes,30,opt,name=call_id,json=callId,proto3" json:"call_id,omitempty"`
+	// The tag that may-invite or the request to the API has given the call.
+	Tag           string `protobuf:"bytes,31,opt,name=tag,proto3" json:"tag,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -669,6 +671,13 @@ func (x *Invitation) GetCallId() string {
 	return ""
 }
 
+func (x *Invitation) GetTag() string {
+	if x != nil {
+		return x.Tag
+	}
+	return ""
+}
+
 // UserInvitation is an invitation of a user, from the user's side.
 type UserInvitation struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -835,7 +844,10 @@ type SendInvitationRequest struct {
 	// An http or https URL of at most 512 bytes. Any other value is dropped.
 	CallerPicture string `protobuf:"bytes,10,opt,name=caller_picture,json=callerPicture,proto3" json:"caller_picture,omitempty"`
 	// Marks the call as a video call.
-	Video         bool `protobuf:"varint,11,opt,name=video,proto3" json:"video,omitempty"`
+	Video bool `protobuf:"varint,11,opt,name=video,proto3" json:"video,omitempty"`
+	// A text of at most 128 bytes that stays with the call, such as the id of an order. No device can read it. It is in
+	// the questions to may-invite, in the events and in the history. An answer of may-invite cannot replace it.
+	Tag           string `protobuf:"bytes,12,opt,name=tag,proto3" json:"tag,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -938,6 +950,13 @@ func (x *SendInvitationRequest) GetVideo() bool {
 		return x.Video
 	}
 	return false
+}
+
+func (x *SendInvitationRequest) GetTag() string {
+	if x != nil {
+		return x.Tag
+	}
+	return ""
 }
 
 // SendInvitationResponse has the invitation in its current state.
@@ -1452,7 +1471,10 @@ type SendGroupRequest struct {
 	// An http or https URL of at most 512 bytes. Any other value is dropped.
 	CallerPicture string `protobuf:"bytes,9,opt,name=caller_picture,json=callerPicture,proto3" json:"caller_picture,omitempty"`
 	// Marks the call as a video call.
-	Video         bool `protobuf:"varint,10,opt,name=video,proto3" json:"video,omitempty"`
+	Video bool `protobuf:"varint,10,opt,name=video,proto3" json:"video,omitempty"`
+	// A text of at most 128 bytes that stays with the call, such as the id of an order. No device can read it. It is in
+	// the questions to may-invite, in the events and in the history. An answer of may-invite cannot replace it.
+	Tag           string `protobuf:"bytes,11,opt,name=tag,proto3" json:"tag,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1555,6 +1577,13 @@ func (x *SendGroupRequest) GetVideo() bool {
 		return x.Video
 	}
 	return false
+}
+
+func (x *SendGroupRequest) GetTag() string {
+	if x != nil {
+		return x.Tag
+	}
+	return ""
 }
 
 // SendGroupResponse has the call in its current state.
@@ -1977,8 +2006,10 @@ type Call struct {
 	// Why the microphones of this user and of the peer give no sound now.
 	MicrophoneSilence     clientpb.MicrophoneSilence `protobuf:"varint,24,opt,name=microphone_silence,json=microphoneSilence,proto3,enum=ringfleet.client.v1.MicrophoneSilence" json:"microphone_silence,omitempty"`
 	PeerMicrophoneSilence clientpb.MicrophoneSilence `protobuf:"varint,25,opt,name=peer_microphone_silence,json=peerMicrophoneSilence,proto3,enum=ringfleet.client.v1.MicrophoneSilence" json:"peer_microphone_silence,omitempty"`
-	unknownFields         protoimpl.UnknownFields
-	sizeCache             protoimpl.SizeCache
+	// The tag that may-invite or the request to the API has given the call.
+	Tag           string `protobuf:"bytes,26,opt,name=tag,proto3" json:"tag,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Call) Reset() {
@@ -2184,6 +2215,13 @@ func (x *Call) GetPeerMicrophoneSilence() clientpb.MicrophoneSilence {
 		return x.PeerMicrophoneSilence
 	}
 	return clientpb.MicrophoneSilence(0)
+}
+
+func (x *Call) GetTag() string {
+	if x != nil {
+		return x.Tag
+	}
+	return ""
 }
 
 // ListUserCallsRequest names a user.
@@ -5225,7 +5263,9 @@ type ListHistoryRequest struct {
 	// searches 10,000 calls, so a page can be short or empty although it has a next_page_token.
 	UserPrefix string `protobuf:"bytes,8,opt,name=user_prefix,json=userPrefix,proto3" json:"user_prefix,omitempty"`
 	// Only the invitation with this id or uuid.
-	InvitationId  string `protobuf:"bytes,9,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
+	InvitationId string `protobuf:"bytes,9,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
+	// Only the invitations of the calls with exactly this tag.
+	Tag           string `protobuf:"bytes,10,opt,name=tag,proto3" json:"tag,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5319,6 +5359,13 @@ func (x *ListHistoryRequest) GetUserPrefix() string {
 func (x *ListHistoryRequest) GetInvitationId() string {
 	if x != nil {
 		return x.InvitationId
+	}
+	return ""
+}
+
+func (x *ListHistoryRequest) GetTag() string {
+	if x != nil {
+		return x.Tag
 	}
 	return ""
 }
@@ -6435,7 +6482,7 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x04code\x18\x01 \x01(\x0e2+.ringfleet.client.v1.InvitationApiCallErrorR\x04code\x12\x1c\n" +
 	"\tretryable\x18\x02 \x01(\bR\tretryable\x12$\n" +
 	"\x0eretry_after_ms\x18\x03 \x01(\rR\fretryAfterMs\x12\x14\n" +
-	"\x05cause\x18\x04 \x01(\tR\x05cause\"\xbb\b\n" +
+	"\x05cause\x18\x04 \x01(\tR\x05cause\"\xcd\b\n" +
 	"\n" +
 	"Invitation\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
@@ -6475,7 +6522,8 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x06missed\x18\x1b \x01(\bR\x06missed\x12\x12\n" +
 	"\x04team\x18\x1c \x01(\bR\x04team\x129\n" +
 	"\amembers\x18\x1d \x03(\v2\x1f.ringfleet.client.v1.CallMemberR\amembers\x12\x17\n" +
-	"\acall_id\x18\x1e \x01(\tR\x06callId\"}\n" +
+	"\acall_id\x18\x1e \x01(\tR\x06callId\x12\x10\n" +
+	"\x03tag\x18\x1f \x01(\tR\x03tag\"}\n" +
 	"\x0eUserInvitation\x12-\n" +
 	"\x04side\x18\x01 \x01(\x0e2\x19.ringfleet.client.v1.SideR\x04side\x12<\n" +
 	"\n" +
@@ -6486,7 +6534,7 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x15GetInvitationResponse\x12<\n" +
 	"\n" +
 	"invitation\x18\x01 \x01(\v2\x1c.ringfleet.api.v1.InvitationR\n" +
-	"invitation\"\xdb\x02\n" +
+	"invitation\"\xed\x02\n" +
 	"\x15SendInvitationRequest\x12\x16\n" +
 	"\x06caller\x18\x01 \x01(\tR\x06caller\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
@@ -6500,7 +6548,8 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"callerName\x12%\n" +
 	"\x0ecaller_picture\x18\n" +
 	" \x01(\tR\rcallerPicture\x12\x14\n" +
-	"\x05video\x18\v \x01(\bR\x05videoJ\x04\b\a\x10\bR\x10end_other_device\"V\n" +
+	"\x05video\x18\v \x01(\bR\x05video\x12\x10\n" +
+	"\x03tag\x18\f \x01(\tR\x03tagJ\x04\b\a\x10\bR\x10end_other_device\"V\n" +
 	"\x16SendInvitationResponse\x12<\n" +
 	"\n" +
 	"invitation\x18\x01 \x01(\v2\x1c.ringfleet.api.v1.InvitationR\n" +
@@ -6537,7 +6586,7 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\tNotCalled\x12\x16\n" +
 	"\x06callee\x18\x01 \x01(\tR\x06callee\x12A\n" +
 	"\x05error\x18\x02 \x01(\x0e2+.ringfleet.client.v1.InvitationApiCallErrorR\x05error\x12\x14\n" +
-	"\x05cause\x18\x03 \x01(\tR\x05cause\"\xb6\x02\n" +
+	"\x05cause\x18\x03 \x01(\tR\x05cause\"\xc8\x02\n" +
 	"\x10SendGroupRequest\x12\x16\n" +
 	"\x06caller\x18\x01 \x01(\tR\x06caller\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x18\n" +
@@ -6551,7 +6600,8 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"callerName\x12%\n" +
 	"\x0ecaller_picture\x18\t \x01(\tR\rcallerPicture\x12\x14\n" +
 	"\x05video\x18\n" +
-	" \x01(\bR\x05video\"~\n" +
+	" \x01(\bR\x05video\x12\x10\n" +
+	"\x03tag\x18\v \x01(\tR\x03tag\"~\n" +
 	"\x11SendGroupResponse\x12-\n" +
 	"\x05group\x18\x01 \x01(\v2\x17.ringfleet.api.v1.GroupR\x05group\x12:\n" +
 	"\n" +
@@ -6574,7 +6624,7 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x06caller\x18\x01 \x01(\tR\x06caller\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\"D\n" +
 	"\x13CancelGroupResponse\x12-\n" +
-	"\x05group\x18\x01 \x01(\v2\x17.ringfleet.api.v1.GroupR\x05group\"\x9f\b\n" +
+	"\x05group\x18\x01 \x01(\v2\x17.ringfleet.api.v1.GroupR\x05group\"\xb1\b\n" +
 	"\x04Call\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12-\n" +
 	"\x04side\x18\x02 \x01(\x0e2\x19.ringfleet.client.v1.SideR\x04side\x12\x16\n" +
@@ -6605,7 +6655,8 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\aquality\x18\x16 \x01(\v2\x1c.ringfleet.client.v1.QualityR\aquality\x12?\n" +
 	"\fpeer_quality\x18\x17 \x01(\v2\x1c.ringfleet.client.v1.QualityR\vpeerQuality\x12U\n" +
 	"\x12microphone_silence\x18\x18 \x01(\x0e2&.ringfleet.client.v1.MicrophoneSilenceR\x11microphoneSilence\x12^\n" +
-	"\x17peer_microphone_silence\x18\x19 \x01(\x0e2&.ringfleet.client.v1.MicrophoneSilenceR\x15peerMicrophoneSilence\"*\n" +
+	"\x17peer_microphone_silence\x18\x19 \x01(\x0e2&.ringfleet.client.v1.MicrophoneSilenceR\x15peerMicrophoneSilence\x12\x10\n" +
+	"\x03tag\x18\x1a \x01(\tR\x03tag\"*\n" +
 	"\x14ListUserCallsRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\"\x83\x01\n" +
 	"\x15ListUserCallsResponse\x12,\n" +
@@ -6814,7 +6865,7 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x10EndDeviceRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\"\x13\n" +
-	"\x11EndDeviceResponse\"\xc1\x02\n" +
+	"\x11EndDeviceResponse\"\xd3\x02\n" +
 	"\x12ListHistoryRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x1b\n" +
 	"\tpage_size\x18\x02 \x01(\rR\bpageSize\x12\x1d\n" +
@@ -6828,7 +6879,9 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"unanswered\x12\x1f\n" +
 	"\vuser_prefix\x18\b \x01(\tR\n" +
 	"userPrefix\x12#\n" +
-	"\rinvitation_id\x18\t \x01(\tR\finvitationId\"\x99\x01\n" +
+	"\rinvitation_id\x18\t \x01(\tR\finvitationId\x12\x10\n" +
+	"\x03tag\x18\n" +
+	" \x01(\tR\x03tag\"\x99\x01\n" +
 	"\x13ListHistoryResponse\x129\n" +
 	"\arecords\x18\x01 \x03(\v2\x1f.ringfleet.api.v1.HistoryRecordR\arecords\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x1f\n" +

@@ -65,6 +65,8 @@ type call struct {
 	origins map[invitation.User]rpc.Origin // of the latest request for each callee; guarded by mu
 	limits  atomic.Pointer[timeLimits]     // replaced only while saving is held
 
+	tag string // from the request; set before the first send
+
 	saving sync.Mutex
 	saved  *Record   // what save has written last; guarded by saving
 	until  time.Time // when that record expires; guarded by saving
@@ -362,7 +364,7 @@ func (c *call) superseded() bool {
 func (c *call) save(state recordState) {
 	c.saving.Lock()
 	defer c.saving.Unlock()
-	r := &Record{key: c.key, claim: c.claim, state: state, call: c.snapshot(), limits: c.timeLimits()}
+	r := &Record{key: c.key, claim: c.claim, state: state, call: c.snapshot(), limits: c.timeLimits(), tag: c.tag}
 	switch {
 	case c.saved == nil && len(r.call.Invitations) == 0: // nothing was sent
 		return

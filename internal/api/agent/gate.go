@@ -86,7 +86,7 @@ func (l gatedLink) Say(up protocol.Up) error {
 		}
 	}
 	if c := l.gate.agent.callOf(up); c != nil {
-		up.Call = c.withTimeLimit(up.Call)
+		up.Call = c.withTag(c.withTimeLimit(up.Call))
 		if c.hold(heldMessage{l.link, up}) {
 			return nil
 		}

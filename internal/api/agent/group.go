@@ -48,7 +48,7 @@ func (h *Handlers) sendGroupHere(ctx context.Context, r *apipb.SendGroupRequest)
 			_ = g.SetVideo()
 		}
 		_ = g.SetProfile(invitation.Profile{Name: r.GetCallerName(), Picture: r.GetCallerPicture()})
-		c.group = g
+		c.group, c.tag = g, r.GetTag()
 	})
 	if err != nil {
 		return nil, refused(err)

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"maps"
 	"time"
 
@@ -10,21 +11,27 @@ import (
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
-// A node that resumes a ringing call does not ask the hook again. So the record of the call has the time limits that
-// the hook has given.
+// A node that resumes a ringing call does not ask the hook again. So the record of the call has the time limits and
+// the tags that the hook has given.
 
 // timeLimits has the limits of each callee who has any. It is not changed after it was made.
 type timeLimits map[invitation.User]timeLimit
 
-// timeLimit has MaxTalk and MaxStay in seconds.
-type timeLimit struct{ talk, stay uint32 }
+// timeLimit has MaxTalk and MaxStay in seconds, and the tag that came with them.
+type timeLimit struct {
+	talk, stay uint32
+	tag        string
+}
 
 // Decided implements askback.Config.Decided.
 func (h *Handlers) Decided(q *invitation.Question, d invitation.Decision) {
 	seconds := func(limit time.Duration) uint32 {
 		return uint32((min(max(limit, 0), invitation.MaxTimeLimit) + time.Second - 1) / time.Second)
 	}
-	limit := timeLimit{seconds(d.MaxTalk), seconds(d.MaxStay)}
+	limit := timeLimit{talk: seconds(d.MaxTalk), stay: seconds(d.MaxStay)}
+	if q.Tag == "" && invitation.ValidText(d.Tag, invitation.MaxTag) {
+		limit.tag = d.Tag
+	}
 	if !d.Allow || limit == (timeLimit{}) {
 		return
 	}
@@ -60,9 +67,22 @@ func (c *call) withTimeLimit(request *protocol.Call) *protocol.Call {
 	return &send
 }
 
+// withTag adds the tag of the request to a send. A send that resumes the call may get the hook's tag instead. Other
+// requests, and nil, stay as they are.
+func (c *call) withTag(request *protocol.Call) *protocol.Call {
+	if request == nil || request.Request != protocol.Send {
+		return request
+	}
+	tag := c.tag
+	if request.Resumed != nil {
+		tag = cmp.Or(tag, c.timeLimits()[request.Callee].tag)
+	}
+	return ticket.Tagged(request, tag)
+}
+
 func timeLimitsOf(invitations []*peerpb.AgentInvitation) (limits timeLimits) {
 	for _, i := range invitations {
-		if limit := (timeLimit{i.GetMaxTalkSeconds(), i.GetMaxStaySeconds()}); limit != (timeLimit{}) {
+		if limit := (timeLimit{i.GetMaxTalkSeconds(), i.GetMaxStaySeconds(), i.GetTag()}); limit != (timeLimit{}) {
 			if limits == nil {
 				limits = timeLimits{}
 			}

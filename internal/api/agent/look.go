@@ -109,7 +109,7 @@ func invitationOf(v *protocol.View, now mono.Time) *apipb.Invitation {
 		CallerDevice: string(v.Terms.CallerDevice()), Callee: string(v.Terms.Callee), CalleeDevice: string(v.Chosen),
 		Stage: apipb.Stage(v.Stage) + 1, LocalState: clientpb.LocalInvitationState(state),
 		LocalError: clientpb.LocalInvitationError(code), Reason: clientpb.Reason(reason), Outcome: apipb.Outcome(v.Outcome),
-		ChannelId: v.Terms.ChannelID, CalleeOffline: v.CalleeOffline, Group: v.Terms.Group,
+		ChannelId: v.Terms.ChannelID, CalleeOffline: v.CalleeOffline, Group: v.Terms.Group, Tag: v.Terms.Tag,
 		CallerName: v.Terms.Profile.Name, CallerPicture: v.Terms.Profile.Picture,
 		CalleeName: v.CalleeProfile.Name, CalleePicture: v.CalleeProfile.Picture,
 		Video: v.Terms.Video, Missed: v.Stage == protocol.Ended && outcomes.MissedView(v), Team: outcomes.IsTeam(v.Terms),
@@ -130,7 +130,7 @@ func outcomeOf(o *outcomes.Outcome) *apipb.Invitation {
 		LocalState: clientpb.LocalInvitationState(o.Local), LocalError: clientpb.LocalInvitationError(o.Code),
 		Reason: clientpb.Reason(o.Reason), Outcome: apipb.Outcome(o.Outcome), ChannelId: o.ChannelID, Group: o.Group,
 		EndedTimeMs: uint64(max(o.Ended/1_000, 0)), RangTimeMs: uint64(max(o.Rang/1_000, 0)),
-		Video: o.Video, Missed: o.Missed(), Team: o.Team, Members: wire.MemberMessages(o.Members()),
+		Video: o.Video, Missed: o.Missed(), Team: o.Team, Members: wire.MemberMessages(o.Members()), Tag: o.Tag,
 		CallerName: o.CallerProfile.Name, CallerPicture: o.CallerProfile.Picture,
 		CalleeName: o.CalleeProfile.Name, CalleePicture: o.CalleeProfile.Picture,
 	}

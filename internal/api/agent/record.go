@@ -36,6 +36,7 @@ type Record struct {
 	lasts time.Duration
 
 	limits timeLimits
+	tag    string // from the request
 }
 
 type recordState uint8
@@ -69,12 +70,13 @@ func (r *Record) Caller() invitation.User { return r.key.caller }
 // size returns the approximate size of the encoded record in bytes.
 func (r *Record) size() int {
 	n := 64 + len(r.key.caller) + len(r.key.key) + len(r.call.Content) + len(r.call.ChannelID)
-	n += len(r.call.Profile.Name) + len(r.call.Profile.Picture)
+	n += len(r.call.Profile.Name) + len(r.call.Profile.Picture) + len(r.tag)
 	if a := inspect.Addition(r.call); a != nil {
 		n += len(a.Seats)
 	}
 	for i := range r.call.Invitations {
 		n += 16 + len(r.call.Invitations[i].Callee) + len(r.call.Invitations[i].Confirmed)
+		n += len(r.limits[r.call.Invitations[i].Callee].tag)
 	}
 	return n
 }
@@ -118,7 +120,7 @@ func EncodeRecord(r *Record) ([]byte, error) {
 		Released: r.state == released, Ended: r.state == ended, Admitted: r.admitted, LastsUs: r.lasts.Microseconds(),
 		Adder: peerwire.AdderMessage(protocol.Adder{Device: r.key.device}), UnusedEpochs: r.unusedEpochs,
 		Stamp: call.Stamp, Content: call.Content, ChannelId: call.ChannelID, Important: call.Important, Open: call.Open,
-		Video: call.Video, CallerName: call.Profile.Name, CallerPicture: call.Profile.Picture,
+		Video: call.Video, CallerName: call.Profile.Name, CallerPicture: call.Profile.Picture, Tag: r.tag,
 		NoResponseUs: t.NoResponse.Microseconds(), ExpireUs: t.Expire.Microseconds(),
 		AcceptWindowUs: t.AcceptWindow.Microseconds(), GraceUs: t.Grace.Microseconds(), LingerUs: t.Linger.Microseconds(),
 	}
@@ -131,7 +133,7 @@ func EncodeRecord(r *Record) ([]byte, error) {
 		m.Invitations = append(m.Invitations, &peerpb.AgentInvitation{
 			Callee: string(i.Callee), Round: uint32(i.Round), State: uint32(i.State), RemainingUs: i.Remaining.Microseconds(),
 			Confirmed: string(i.Confirmed), Cancel: uint32(i.Cancel),
-			MaxTalkSeconds: r.limits[i.Callee].talk, MaxStaySeconds: r.limits[i.Callee].stay,
+			MaxTalkSeconds: r.limits[i.Callee].talk, MaxStaySeconds: r.limits[i.Callee].stay, Tag: r.limits[i.Callee].tag,
 		})
 	}
 	return proto.Marshal(m) //nolint:wrapcheck // the caller adds the table's name
@@ -163,7 +165,7 @@ func DecodeRecord(data []byte) (*Record, error) {
 	case m.GetReleased():
 		r.state = released
 	}
-	r.limits = timeLimitsOf(m.GetInvitations())
+	r.limits, r.tag = timeLimitsOf(m.GetInvitations()), m.GetTag()
 	r.call = client.Saved{
 		Stamp: m.GetStamp(), Key: m.GetKey(), Content: m.GetContent(), ChannelID: m.GetChannelId(),
 		Important: m.GetImportant(), Open: m.GetOpen(), Video: m.GetVideo(),

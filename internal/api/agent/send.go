@@ -96,7 +96,7 @@ func (h *Handlers) sendAdding(
 		}
 		_ = l.SetProfile(invitation.Profile{Name: r.GetCallerName(), Picture: r.GetCallerPicture()})
 		_ = inspect.SetAddition(l, adds)
-		c.local = l
+		c.local, c.tag = l, r.GetTag()
 	})
 	if err != nil {
 		return nil, refused(err)
@@ -125,7 +125,7 @@ func fromClient(terms *protocol.Terms, l *client.LocalInvitation) *apipb.Invitat
 		CallerDevice: string(terms.CallerDevice()), Callee: string(terms.Callee), Stage: apipb.Stage_STAGE_OFFERING,
 		LocalState: clientpb.LocalInvitationState(state), LocalError: clientpb.LocalInvitationError(l.Code()),
 		Reason: clientpb.Reason(l.Reason()), Content: terms.Content, ChannelId: terms.ChannelID, Response: l.Response(),
-		RemainingMs: uint32(l.Remaining().Milliseconds()),
+		RemainingMs: uint32(l.Remaining().Milliseconds()), Tag: terms.Tag,
 	}
 	switch {
 	case state.Terminal():

@@ -189,6 +189,7 @@ func (of *agent) resume(claimed []replica.Entry[*Record]) {
 		c := of.newCall(r.key, r.claim)
 		c.saved, c.until = r, e.Expires
 		c.limits.Store(new(r.limits))
+		c.tag = r.tag
 		var err error
 		if r.key.group {
 			c.group, err = of.client.RestoreGroup(&saved)

@@ -35,7 +35,7 @@ func (s groups) SendGroup(
 	}
 	err = checkSend(&apipb.SendInvitationRequest{
 		Caller: m.GetCaller(), Key: m.GetKey(), Callee: m.GetCallees()[first], Content: m.GetContent(),
-		ChannelId: m.GetChannelId(), Timers: m.GetTimers(),
+		ChannelId: m.GetChannelId(), Timers: m.GetTimers(), Tag: m.GetTag(),
 	})
 	if err != nil {
 		return nil, err

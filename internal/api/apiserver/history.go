@@ -33,6 +33,8 @@ func (s history) ListHistory(
 		return nil, invalid("user_prefix: %v", prefix.Check())
 	case user != "" && !user.Valid():
 		return nil, invalid("user: %v", user.Check())
+	case !invitation.ValidText(m.GetTag(), invitation.MaxTag):
+		return nil, invalidTag()
 	case m.GetPageSize() > rpc.MaxPage:
 		return nil, invalid("page_size: want 1 to %d, or 0 for the default", rpc.MaxPage)
 	case unknownSide || sideOfNobody:

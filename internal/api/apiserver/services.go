@@ -129,11 +129,17 @@ func checkSend(r *apipb.SendInvitationRequest) error {
 		return invalid("content: %s", invitation.TextRefusal(invitation.ContentText, r.GetContent()).Message)
 	case !invitation.ValidText(r.GetChannelId(), invitation.MaxChannel):
 		return invalid("channel_id: %s", invitation.TextRefusal(invitation.ChannelText, r.GetChannelId()).Message)
+	case !invitation.ValidText(r.GetTag(), invitation.MaxTag):
+		return invalidTag()
 	case err != invitation.OK:
 		return invalid("timers: want 0 or %d to %d ms each", invitation.MinTimer.Milliseconds(),
 			invitation.MaxTimer.Milliseconds())
 	}
 	return nil
+}
+
+func invalidTag() error {
+	return invalid("tag: want at most %d bytes of UTF-8, without U+0000", invitation.MaxTag)
 }
 
 // CancelInvitation implements apipbconnect.InvitationServiceHandler.

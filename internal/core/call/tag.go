@@ -9,7 +9,7 @@ import (
 
 // The back end can give a call a tag. A leg has it from its invitation, from its ticket or from another leg, and never
 // from its device. The first tag of a call wins. But a home that has none of these sources asks may-invite again, and
-// may get another tag. It keeps that tag only until the other side's home names the first one.
+// may get another tag. It keeps that tag only until the invitation or the other side's home brings the first one.
 
 // tag returns the tag of the call, or "". A leg that rings for a group has none yet.
 func (l *leg) tag() string {
@@ -45,7 +45,9 @@ func (l *leg) adoptTag(tag string) {
 
 // takeInvitationTag gives a leg of a call of two the tag of its invitation, if the home has that.
 func (l *leg) takeInvitationTag(s *Step) {
-	if tag, askedAgain := s.Home.TagOf(l.id, l.side, l.link.peer); l.identity.Tag == "" && tag != "" {
+	tag, askedAgain := s.Home.TagOf(l.id, l.side, l.link.peer)
+	givesWay := l.identity.Tag == "" || l.trust.tagAskedAgain
+	if tag != "" && givesWay {
 		l.identity.Tag, l.trust.tagAskedAgain = tag, askedAgain
 	}
 }

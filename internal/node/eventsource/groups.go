@@ -111,6 +111,6 @@ func (s *Source) groupEvent(g *apipb.Group) *protocol.Event {
 		ChannelID: decisive.GetChannelId(), Group: g.GetKey(), Outcome: invitation.Outcome(decisive.GetOutcome()),
 		Local: invitation.LocalState(decisive.GetLocalState()), Code: invitation.LocalError(decisive.GetLocalError()),
 		Reason: invitation.Reason(decisive.GetReason()), GroupResult: result, Missed: missed(decisive),
-		Video: o.Video, CallerProfile: o.CallerProfile, CalleeProfile: o.CalleeProfile,
+		Video: o.Video, CallerProfile: o.CallerProfile, CalleeProfile: o.CalleeProfile, Tag: decisive.GetTag(),
 	}
 }

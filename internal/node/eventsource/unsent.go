@@ -36,17 +36,21 @@ type question struct {
 // ReportsUnsent reports whether a call that never begins gets an event. The history keeps no such event.
 func (s *Source) ReportsUnsent() bool { return s != nil && s.config.Receivers }
 
-// Asking is called before may-invite gets a question. Call done when the hook has returned.
-func (s *Source) Asking(q *invitation.Question) (done func(refused bool)) {
+// Asking is called before may-invite gets a question. Call done when the hook has returned, with the tag in its
+// answer.
+func (s *Source) Asking(q *invitation.Question) (done func(refused bool, tag string)) {
 	if !s.ReportsUnsent() || q.Device == "" {
-		return func(bool) {}
+		return func(bool, string) {}
 	}
 	all, latest := &s.questions, &question{Question: *q}
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	latest.mayHold = all.waiting[q.ID] != nil
 	all.waiting[q.ID] = latest
-	return func(refused bool) {
+	return func(refused bool, tag string) {
+		if q.Tag == "" && invitation.ValidText(tag, invitation.MaxTag) {
+			latest.Tag = tag
+		}
 		if refused && !latest.mayHold {
 			all.take(latest)
 			return
@@ -108,7 +112,7 @@ func (s *Source) lookUpUnsent(q *question, retries int) {
 		s.stream.Emit(&protocol.Event{
 			Kind: invitation.EventEnded, ID: q.ID, At: s.config.WallClock().UnixMicro(),
 			Caller: q.Caller, CallerDevice: q.Device, Callee: q.Callee, ChannelID: q.ChannelID, Video: q.Video,
-			Outcome: invitation.Forgotten, Local: invitation.LocalIdle, Recovered: true, Group: q.Group,
+			Outcome: invitation.Forgotten, Local: invitation.LocalIdle, Recovered: true, Group: q.Group, Tag: q.Tag,
 		})
 	}
 }

@@ -103,7 +103,7 @@ func (e enforcer) combine(main answer, pairs []answer) (invitation.Decision, err
 	var failure error
 	for _, a := range pairs {
 		if why := a.refusal(); why != nil {
-			return invitation.Decision{}, errors.Join(ErrPairRefused, why)
+			return invitation.Decision{Tag: main.decision.Tag}, errors.Join(ErrPairRefused, why) // for the event
 		}
 		if failure == nil || errors.Is(a.err, fair.ErrCrowded) {
 			failure = a.err

@@ -110,7 +110,7 @@ func (p *Places) Enforce(hook askback.Hook) askback.Hook {
 		case err != nil:
 			return invitation.Decision{}, fmt.Errorf("taking a place: %w", err)
 		case !ok:
-			return invitation.Decision{}, invitation.PlacesTaken.Refusal()
+			return invitation.Decision{Tag: d.Tag}, invitation.PlacesTaken.Refusal() // the call still gets an event
 		}
 		return d, nil
 	}

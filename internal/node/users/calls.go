@@ -329,7 +329,7 @@ func (u *Users) callMessage(device invitation.Device, c call.Summary) *apipb.Cal
 		MicrophoneSilence:     clientpb.MicrophoneSilence(c.Inputs.MicrophoneSilence),
 		PeerMicrophoneSilence: clientpb.MicrophoneSilence(c.PeerInputs.MicrophoneSilence),
 		Quality:               wire.QualityMessage(c.Quality), PeerQuality: wire.QualityMessage(c.PeerQuality),
-		Roster: wire.RosterMessage(c.Roster),
+		Roster: wire.RosterMessage(c.Roster), Tag: c.Tag,
 	}
 	if u.HasRooms {
 		m.Room = c.Room

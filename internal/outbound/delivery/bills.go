@@ -32,7 +32,7 @@ func billsOf(e *protocol.Event) *[]events.Bill {
 		id := stayID(e, user, stay)
 		return events.Bill{
 			ID: hex.EncodeToString(id[:]), Rank: callRank(e), User: string(user),
-			TalkMs: talk.Talk.Milliseconds(), Estimated: talk.Estimated,
+			TalkMs: talk.Talk.Milliseconds(), Estimated: talk.Estimated, Tag: e.Tag,
 		}
 	}
 	switch {

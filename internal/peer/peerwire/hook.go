@@ -41,7 +41,7 @@ func DecodeQuestion(p *peerpb.HookQuestion) (invitation.Question, error) {
 func EncodeDecision(d invitation.Decision, err error) *peerpb.HookAnswer {
 	valid := func(text string) string { return strings.ToValidUTF8(text, "") }
 	if refusal, ok := errors.AsType[*invitation.Refusal](err); ok {
-		return &peerpb.HookAnswer{Cause: valid(string(refusal.Cause)), Message: valid(refusal.Message)}
+		return &peerpb.HookAnswer{Cause: valid(string(refusal.Cause)), Message: valid(refusal.Message), Tag: []byte(d.Tag)}
 	}
 	if err != nil {
 		return &peerpb.HookAnswer{Failed: true, Message: valid(err.Error())}
@@ -58,7 +58,8 @@ func DecodeDecision(p *peerpb.HookAnswer) (invitation.Decision, error) {
 	case p.GetFailed():
 		return invitation.Decision{}, errors.New(p.GetMessage())
 	case p.GetCause() != "" || p.GetMessage() != "":
-		return invitation.Decision{}, &invitation.Refusal{Cause: invitation.Cause(p.GetCause()), Message: p.GetMessage()}
+		why := &invitation.Refusal{Cause: invitation.Cause(p.GetCause()), Message: p.GetMessage()}
+		return invitation.Decision{Tag: string(p.GetTag())}, why
 	}
 	return invitation.Decision{
 		Allow: p.GetAllow(), MaxTalk: time.Duration(p.GetMaxTalkNs()), MaxStay: time.Duration(p.GetMaxStayNs()),

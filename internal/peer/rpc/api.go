@@ -25,7 +25,7 @@ const MaxPage = 100
 func Terms(r *apipb.SendInvitationRequest) (protocol.Terms, invitation.CallError) {
 	terms := protocol.Terms{
 		Caller: invitation.User(r.GetCaller()), Device: invitation.Agent, Callee: invitation.User(r.GetCallee()),
-		Content: r.GetContent(), ChannelID: r.GetChannelId(), Timers: Timers(r.GetTimers()),
+		Content: r.GetContent(), ChannelID: r.GetChannelId(), Timers: Timers(r.GetTimers()), Tag: r.GetTag(),
 	}
 	if !terms.Caller.Valid() || !invitation.ValidKey(r.GetKey()) {
 		return terms, invitation.InvalidArgument

@@ -26,6 +26,7 @@ type Record struct {
 	Callee       invitation.User
 	CalleeDevice invitation.Device // the device that answered; "" if none did
 	ChannelID    string
+	Tag          string // see [invitation.Decision.Tag]
 	Group        string // of a call to several users; "": none
 	Outcome      invitation.Outcome
 	Local        invitation.LocalState // the caller's final state
@@ -107,6 +108,8 @@ type Query struct {
 	UserPrefix string
 	// ID selects the records of one invitation.
 	ID invitation.ID
+	// Tag selects the records with exactly this tag.
+	Tag string
 	// WithoutDeleted leaves out the calls that User has deleted; see [Store.MarkDeleted].
 	WithoutDeleted bool
 }
@@ -118,7 +121,8 @@ var historyColumns = `invitation, caller, callee, ended_at, caller_device, calle
 	call_ended_at, call_reason, call_ended_by, call_one_sided, talk_ms,
 	call_estimated, call_time_limit, unconfirmed_ms, call_media, caller_quality, callee_quality,
 	call_no_media, caller_media_ms, callee_media_ms, call_serial,
-	caller_name, caller_picture, callee_name, callee_picture, video, team, ` + isMerged + ` AS merged, ` + groupColumns
+	caller_name, caller_picture, callee_name, callee_picture, video, team, tag,
+	` + isMerged + ` AS merged, ` + groupColumns
 
 // History returns the records that q selects, the newest first.
 func (s *Store) History(ctx context.Context, q Query) (all []Record, err error) {
@@ -183,6 +187,9 @@ func (q Query) sql(d Dialect, exceptCallers []string) (query string, args argume
 	if q.UserPrefix != "" {
 		where += " AND " + q.prefixCondition(&args)
 	}
+	if q.Tag != "" { // the first condition lets the planner use the partial index
+		where += " AND tag <> '' AND tag = " + arg(q.Tag)
+	}
 	where += " AND " + notErased + q.andNotDeleted(&args)
 	if q.Unanswered {
 		where += " AND unanswered"
@@ -222,7 +229,7 @@ func scanRecord(rows *sql.Rows) (r historyRow, err error) {
 		&callEnded, &call.Reason, &call.By, &oneSided, &talk, &estimated, &call.TimeLimit, &unconfirmed, &media,
 		&callerQuality, &calleeQuality, &call.NoMedia, &callerMedia, &calleeMedia, &serial,
 		&r.CallerProfile.Name, &r.CallerProfile.Picture, &r.CalleeProfile.Name, &r.CalleeProfile.Picture,
-		&r.Video, &r.Team, &r.Merged, &callID, &r.callHash, &r.members, &r.callerMain, &r.calleeMain, &r.hasStays)
+		&r.Video, &r.Team, &r.Tag, &r.Merged, &callID, &r.callHash, &r.members, &r.callerMain, &r.calleeMain, &r.hasStays)
 	if err == nil {
 		r.ID, err = invitation.ParseID(id)
 	}
@@ -327,7 +334,7 @@ func strengthOf(row string) string {
 // A repeated outcome changes nothing unless it adds the time of the send, so that the record keeps its position.
 var upsertOutcome = `INSERT INTO ringfleet_history AS h (invitation, caller, callee, ended_at, caller_device,
 		callee_device, channel_id, group_key, outcome, local_state, local_error, reason, unanswered, sent_at, ring_ms,
-		caller_name, caller_picture, callee_name, callee_picture, video, outcome_rank, team, members,
+		caller_name, caller_picture, callee_name, callee_picture, video, outcome_rank, team, members, tag,
 		call_id, call_hash, caller_began, callee_began)
 	VALUES {rows}
 	ON CONFLICT (invitation, caller, callee) DO UPDATE SET ended_at = excluded.ended_at,
@@ -335,7 +342,7 @@ var upsertOutcome = `INSERT INTO ringfleet_history AS h (invitation, caller, cal
 		group_key = excluded.group_key, outcome = excluded.outcome, local_state = excluded.local_state,
 		local_error = excluded.local_error, reason = excluded.reason, unanswered = excluded.unanswered,
 		sent_at = excluded.sent_at, ring_ms = excluded.ring_ms, video = h.video OR excluded.video,
-		outcome_rank = excluded.outcome_rank, team = h.team OR excluded.team, ` + unlessEmpty("members") + `,
+		outcome_rank = excluded.outcome_rank, team = h.team OR excluded.team, ` + unlessEmpty("members", "tag") + `,
 		caller_began = h.caller_began OR excluded.caller_began, callee_began = h.callee_began OR excluded.callee_began,
 		` + unlessEmpty("caller_name", "caller_picture", "callee_name", "callee_picture", "call_id", "call_hash") + `
 	WHERE CASE
@@ -364,7 +371,7 @@ func outcomeRow(e *protocol.Event) []any {
 		int(e.Local), int(e.Code), int(e.Reason), outcomes.MissedEvent(e), sent, e.Ring.Milliseconds(),
 		storable(e.CallerProfile.Name), storable(e.CallerProfile.Picture),
 		storable(e.CalleeProfile.Name), storable(e.CalleeProfile.Picture), e.Video, delivery.Rank(e),
-		e.Team, storable(e.MemberHashes),
+		e.Team, storable(e.MemberHashes), storable(e.Tag),
 	}, groupValues(e)...)
 }
 
@@ -403,7 +410,7 @@ func callOrder(row string) string {
 var upsertCall = `INSERT INTO ringfleet_history AS h (invitation, caller, callee, ended_at,
 		call_ended_at, call_reason, call_ended_by, call_one_sided, talk_ms,
 		call_estimated, call_corrected, call_time_limit, unconfirmed_ms, call_media, caller_quality, callee_quality,
-		call_no_media, caller_media_ms, callee_media_ms, call_serial, call_backing, call_witnessed)
+		call_no_media, caller_media_ms, callee_media_ms, call_serial, call_backing, call_witnessed, tag)
 	VALUES {rows}
 	ON CONFLICT (invitation, caller, callee) DO UPDATE SET call_ended_at = excluded.call_ended_at,
 		call_reason = excluded.call_reason, call_ended_by = excluded.call_ended_by,
@@ -414,7 +421,8 @@ var upsertCall = `INSERT INTO ringfleet_history AS h (invitation, caller, callee
 		call_witnessed = excluded.call_witnessed, call_serial = coalesce(nullif(h.call_serial, 0), excluded.call_serial),
 		caller_media_ms = excluded.caller_media_ms, callee_media_ms = excluded.callee_media_ms,
 		caller_quality = coalesce(nullif(excluded.caller_quality, ''), h.caller_quality),
-		callee_quality = coalesce(nullif(excluded.callee_quality, ''), h.callee_quality)
+		callee_quality = coalesce(nullif(excluded.callee_quality, ''), h.callee_quality),
+		tag = coalesce(nullif(h.tag, ''), excluded.tag)
 	WHERE h.call_ended_at = 0 OR ` + callOrder("excluded") + ` > ` + callOrder("h")
 
 func callRow(e *protocol.Event) []any {
@@ -424,7 +432,7 @@ func callRow(e *protocol.Event) []any {
 		e.Estimated, e.Correction, e.CallEnd.TimeLimit, e.Unconfirmed.Milliseconds(), int(e.Media),
 		qualityText(e.CallerQuality), qualityText(e.CalleeQuality),
 		e.CallEnd.NoMedia, mediaColumn(e.CallerMediaTime), mediaColumn(e.CalleeMediaTime),
-		serialOf(e), int(e.Backing), !e.Recovered,
+		serialOf(e), int(e.Backing), !e.Recovered, storable(e.Tag),
 	}
 }
 

@@ -60,7 +60,7 @@ func notAnsweredBy(device string) string {
 // isMissedList reports whether q asks for the newest calls that one device has not answered.
 func (q Query) isMissedList() bool {
 	return q.User != "" && q.MissedBy != "" && !q.Unanswered && q.Side != invitation.Caller &&
-		q.Until.IsZero() && q.After.Ended.IsZero() && q.UserPrefix == "" && q.ID.IsZero()
+		q.Until.IsZero() && q.After.Ended.IsZero() && q.UserPrefix == "" && q.ID.IsZero() && q.Tag == ""
 }
 
 // missedSQL returns the statement for such a query. Its cost does not depend on how many calls the device has answered.

@@ -158,6 +158,7 @@ func fillSample(t *testing.T, s *sqlstore.Store) {
 		add(t, s, e)
 	}
 	add(t, s, sampleCallsWithOneID()...)
+	fillSampleTag(t, s)
 	fillUnsent(t, s)
 	_, err := s.EraseUser(ctx, "erased", sampleTime(400))
 	must(t, err)
@@ -325,6 +326,9 @@ func testSamples(t *testing.T, fresh database) {
 		}
 		s := d.open(t)
 		checkSample(t, s)
+		if format >= 14 {
+			checkSampleTag(t, s)
+		}
 		if format >= 13 {
 			checkSampleSerials(t, s)
 		}

@@ -361,6 +361,12 @@ var migrations = []migration{{
 		`ALTER TABLE ringfleet_stays ADD COLUMN {unless present} witnessed BOOLEAN NOT NULL DEFAULT FALSE`,
 		`ALTER TABLE ringfleet_drafts ADD COLUMN {unless present} call_serial BIGINT NOT NULL DEFAULT 0`,
 	},
+}, {
+	minReader: 1,
+	statements: []string{
+		`ALTER TABLE ringfleet_history ADD COLUMN {unless present} tag {key} NOT NULL DEFAULT ''`,
+		`CREATE INDEX IF NOT EXISTS ringfleet_history_tag ON ringfleet_history (tag, ended_at, invitation) WHERE tag <> ''`,
+	},
 }}
 
 // probes name the columns that this version uses. They fail if one is missing.

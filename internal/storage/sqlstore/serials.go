@@ -136,7 +136,7 @@ func firstInvitationOf(e *protocol.Event) *protocol.Event {
 	call := e.Call()
 	first := &protocol.Event{
 		Kind: invitation.EventEnded, ID: protocol.RecordID(call.ID, e.Serial), At: int64(e.Serial) * 1_000,
-		Caller: call.Caller, Callee: call.Callee, ChannelID: e.ChannelID,
+		Caller: call.Caller, Callee: call.Callee, ChannelID: e.ChannelID, Tag: e.Tag,
 		Outcome: invitation.Accepted, Local: invitation.LocalAcceptedByRemote, Replied: true, Recovered: true,
 	}
 	if e.GroupCall == nil {

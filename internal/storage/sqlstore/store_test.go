@@ -144,6 +144,7 @@ var tests = []struct {
 	{"NewerDatabase", testNewerDatabase},
 	{"FailedMigration", testFailedMigration},
 	{"MissingTable", testMissingTable},
+	{"Tags", testTags},
 	{"Samples", testSamples},
 	{"KilledWriter", testKilledWriter},
 }

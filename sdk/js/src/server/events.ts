@@ -37,6 +37,8 @@ export interface EventData {
   /** The same in all invitations of a call to several users. */
   group?: string;
   channel_id?: string;
+  /** The tag from may-invite or from the request to the API. Do not pass it on to a device. */
+  tag?: string;
   /** Only with `--events-content`, like `response` and `text`. */
   content?: string;
   response?: string;
@@ -148,6 +150,8 @@ export interface Bill {
   talk_ms: number;
   /** `talk_ms` is an estimate. */
   estimated?: boolean;
+  /** The tag of the call. */
+  tag?: string;
 }
 
 /** The outcome of a call to several users for one callee. */

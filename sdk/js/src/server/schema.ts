@@ -222,6 +222,8 @@ export interface Invitation {
    * invitation.
    */
   callId?: string;
+  /** The tag that may-invite or the request to the API has given the call. */
+  tag?: string;
 }
 
 /** CallMember is another user of a group call. */
@@ -273,6 +275,11 @@ export interface SendInvitationRequest {
   callerPicture?: string;
   /** Marks the call as a video call. */
   video?: boolean;
+  /**
+   * A text of at most 128 bytes that stays with the call, such as the id of an order. No device can read it. It is in
+   * the questions to may-invite, in the events and in the history. An answer of may-invite cannot replace it.
+   */
+  tag?: string;
 }
 
 /** Timers of one invitation, each 0 (the deployment's value) or 1,000 to 600,000. */
@@ -354,6 +361,11 @@ export interface SendGroupRequest {
   callerPicture?: string;
   /** Marks the call as a video call. */
   video?: boolean;
+  /**
+   * A text of at most 128 bytes that stays with the call, such as the id of an order. No device can read it. It is in
+   * the questions to may-invite, in the events and in the history. An answer of may-invite cannot replace it.
+   */
+  tag?: string;
 }
 
 /** SendGroupResponse has the call in its current state. */
@@ -483,6 +495,8 @@ export interface Call {
   /** Why the microphones of this user and of the peer give no sound now. */
   microphoneSilence?: MicrophoneSilence;
   peerMicrophoneSilence?: MicrophoneSilence;
+  /** The tag that may-invite or the request to the API has given the call. */
+  tag?: string;
 }
 
 /** OngoingCall is an answered call of the user in which both sides are joinable. */
@@ -1035,6 +1049,8 @@ export interface ListHistoryRequest {
   userPrefix?: string;
   /** Only the invitation with this id or uuid. */
   invitationId?: string;
+  /** Only the invitations of the calls with exactly this tag. */
+  tag?: string;
 }
 
 /** ListHistoryResponse is a page. */

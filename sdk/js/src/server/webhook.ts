@@ -55,6 +55,8 @@ export interface MayInviteQuestion {
   video?: boolean;
   /** The back end has placed the call. */
   by_api?: boolean;
+  /** The tag that the call already has. No device can set it. */
+  tag?: string;
   in_progress?: boolean;
   /** The callee enters `call` without a new invitation, and meets a member whom no earlier question has covered. */
   entering?: boolean;
