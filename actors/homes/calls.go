@@ -9,6 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/home"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/sys/mono"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -50,6 +51,9 @@ type CallOptions struct {
 	CancelRing func(invitation.ID)
 	// Remind sends a reminder to the owner of its invitation. It may fail silently.
 	Remind func(*call.Reminder)
+	// Recovered is called when an invitation with a tag has got its terms from the callee's side, after a change of nodes.
+	// age is the time since its first send. The function may lead to [Host.StopInvitation].
+	Recovered func(t *protocol.Terms, age time.Duration)
 }
 
 // The inputs of a home that concern calls, in addition to *call.Envelope and a *deviceInput with Talk.

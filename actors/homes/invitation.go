@@ -58,7 +58,7 @@ func (a *invitationActor) Receive(c *engine.Context, msg any) {
 		a.applyEarlierStop(msg)
 		input = func(s *home.Step) { m.FromHome(s, msg) }
 	case *facts.Message:
-		input = func(s *home.Step) { m.Receive(s, msg) }
+		input = func(s *home.Step) { a.receiveFacts(s, msg) }
 	case *home.Stored:
 		input = func(s *home.Step) { m.ReceiveStored(s, msg) }
 	case acknowledge:

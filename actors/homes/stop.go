@@ -78,18 +78,26 @@ func (h *Host) StopInvitation(ctx context.Context, s Stop) (found, wasLive bool,
 
 // Stopped reports whether [Host.StopInvitation] applies to a send of a device.
 func (h *Host) Stopped(d facts.Device, send *protocol.Call) bool {
-	if expires := h.stops.expires.Load(); expires == 0 || int64(h.Now()) >= expires {
+	if !h.hasStops() {
 		return false
 	}
-	ids := []invitation.ID{send.About(d.User, d.Name)}
-	if send.Adds != nil && send.Adds.Roster != nil {
-		ids = append(ids, send.Adds.Roster.ID)
+	askedAt := send.AskedAt
+	if send.Continues() { // its first question was asked before any note
+		askedAt = 0
 	}
-	for _, id := range ids {
-		for _, user := range []invitation.User{d.User, send.Callee} {
-			askedUntil, left := h.stops.askedUntil.Get(stopKey{id, user})
-			askedBefore := send.Continues() || send.AskedAt <= askedUntil
-			if left > 0 && askedBefore {
+	return h.stopApplies(send.Parties(d.User, d.Name), askedAt)
+}
+
+func (h *Host) hasStops() bool {
+	expires := h.stops.expires.Load()
+	return expires != 0 && int64(h.Now()) < expires
+}
+
+// stopApplies reports whether a note stops an invitation whose question was asked at a time.
+func (h *Host) stopApplies(t *protocol.Terms, askedAt int64) bool {
+	for _, id := range t.IDs() {
+		for _, user := range []invitation.User{t.Caller, t.Callee} {
+			if askedUntil, left := h.stops.askedUntil.Get(stopKey{id, user}); left > 0 && askedAt <= askedUntil {
 				return true
 			}
 		}
@@ -113,5 +121,26 @@ func (a *invitationActor) applyEarlierStop(m *home.ToInvitation) {
 	}
 	if send := m.FromDevice.Call; send.Request == protocol.Send && a.host.Stopped(m.Caller.Device, send) {
 		a.machine.Stop()
+	}
+}
+
+// receiveFacts passes a message of the callee's side to the invitation. After a change of nodes that message can bring
+// the terms. The invitation then goes on even if may-invite refuses the repeated send, so it looks for stops here.
+func (a *invitationActor) receiveFacts(s *home.Step, m *facts.Message) {
+	h, f := a.host, a.machine.Facts()
+	lackedTerms := f.Invite == nil
+	a.machine.Receive(s, m)
+	if !lackedTerms || f.Invite == nil {
+		return
+	}
+	if h.hasStops() && h.stopApplies(f.Invite, 0) && a.machine.Stop() {
+		a.machine.Update(s)
+	}
+	if calls := h.options.Calls; calls != nil && calls.Recovered != nil && f.Invite.Tag != "" {
+		var age time.Duration
+		if deadline := f.Deadlines[protocol.Offering]; deadline != 0 {
+			age = s.Now.Sub(deadline) + f.Invite.Timers.NoResponse
+		}
+		calls.Recovered(f.Invite, age)
 	}
 }

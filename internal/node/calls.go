@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"time"
 
 	"github.com/ringfleet/ringfleet/actors/homes"
 	"github.com/ringfleet/ringfleet/internal/core/call"
@@ -28,6 +29,7 @@ func (n *Node) callOptions() *homes.CallOptions {
 		Orders: func(user invitation.User) []call.Order { return n.orders.Of(user) }, Member: n.memberChanged,
 		CancelRing: n.cancelRing,
 		Remind:     n.remindOfRing,
+		Recovered:  func(t *protocol.Terms, age time.Duration) { n.users.CheckRecovered(n.running, t, age) },
 		Seated:     func(d facts.Device) { n.drafts.Changed(d) },
 		Limits:     func(user invitation.User) []call.StandingLimit { return n.orders.LimitsOf(user) },
 		NoOrders:   func(user invitation.User) bool { return n.peers.HasReplicas() && n.orders.None(user) },

@@ -358,23 +358,92 @@ func TestEndCallsThroughMovesAndRestarts(t *testing.T) {
 		_, finish := e.decideSlowly(e.callBob)
 		e.endTag(e.alice.User(), tripTag)
 		e.Kill("c")
-		if err := finish(); err != nil {
-			e.same("the cause", causeOf(err), invitation.EndedByBackEnd)
-			return
-		}
-		e.expectCanceled(15*time.Second, e.out)
+		e.must(finish()) // the send does not wait for the takeover
+		e.in = <-e.bob.rings
+		e.expectCanceled(15*time.Second, e.out, e.in)
 	})
-	runEnding(t, "a later ring outlasts the caller's node", func(e *ending) {
+	runEnding(t, "being decided, the call is answered before the takeover", func(e *ending) {
+		_, finish := e.decideSlowly(e.callBob)
 		e.endTag(e.alice.User(), tripTag)
-		e.endTag("bob", tripTag)
-		e.ring()
-		e.alice.reconnectTo("c")
-		e.Kill("a")
-		e.wait(20 * time.Second)
+		e.Kill("c")
+		e.must(finish())
+		e.in = <-e.bob.rings
 		e.must(e.in.Accept(e.t.Context(), ""))
-		e.wait(5 * time.Second)
-		e.expectActive()
+		e.expectHungUp(15*time.Second, e.out, e.in)
 	})
+	runEnding(t, "the send has asked one owner, and waits for the other", func(e *ending) {
+		callee := userOn(e.t, e.Nodes()[0], "b")
+		e.wait(time.Minute) // until then a request also asks the former owners of its user
+		e.Cut("b")
+		defer e.Mend("b")
+		sent := make(chan error, 1)
+		go func() {
+			_, err := e.alice.Call(e.t.Context(), callee, client.CallOptions{})
+			sent <- err
+		}()
+		e.wait(100 * time.Millisecond)
+		e.endTag(e.alice.User(), tripTag)
+		e.same("the cause", causeOf(<-sent), invitation.EndedByBackEnd)
+	})
+	inEachWay(t, "the hook refuses the resumed send", func(e *ending, end func(invitation.ID) *apipb.EndCallsResponse) {
+		e.ring()
+		e.Kill("a")
+		e.wait(15 * time.Second)
+		e.answerWith(invitation.Decision{})
+		end(e.out.ID())
+		e.alice.reconnectTo("c")
+		e.alice.Reconnect()
+		e.expectCanceled(5*time.Second, e.out, e.in)
+	})
+	runEnding(t, "answered, the user is erased after the request", func(e *ending) {
+		e.talk(true)
+		e.alice.reconnectTo("")
+		e.bob.reconnectTo("")
+		e.restartAll()
+		e.endTag("bob", tripTag)
+		e.wait(time.Second)
+		e.erase("bob")
+		e.restartAll()
+		e.alice.reconnectTo("a")
+		e.expectEnd(e.out, 25*time.Second, invitation.CallHungUp)
+	})
+	for _, answered := range []bool{false, true} {
+		runEnding(t, fmt.Sprint("the caller's node stops during the request, answered ", answered), func(e *ending) {
+			e.ring()
+			if answered {
+				e.must(e.in.Accept(e.t.Context(), ""))
+			}
+			e.wait(15 * time.Second)
+			e.alice.reconnectTo("c")
+			stopped := e.BeginStop("a", time.Minute)
+			request := &apipb.EndCallsRequest{User: "bob", Tag: tripTag, Text: tripText}
+			callUntilDone(e.t, func() failure {
+				return call(e.t, e.Nodes()[0], "CallService/EndCalls", request, new(apipb.EndCallsResponse))
+			})
+			if answered {
+				e.expectHungUp(5*time.Second, e.out, e.in)
+			} else {
+				e.expectCanceled(5*time.Second, e.out, e.in)
+			}
+			e.must(<-stopped)
+		})
+	}
+	for _, hookTakes := range []time.Duration{0, 4 * time.Second} { // a slow hook lets the callee's side bring the terms
+		runEnding(t, fmt.Sprint("a later ring outlasts the caller's node, the hook takes ", hookTakes), func(e *ending) {
+			e.endTag(e.alice.User(), tripTag)
+			e.endTag("bob", tripTag)
+			e.ring()
+			e.hookTakes.Store(int64(hookTakes))
+			e.Kill("a")
+			e.wait(15 * time.Second)
+			e.alice.reconnectTo("c")
+			e.alice.Reconnect()
+			e.wait(10 * time.Second)
+			e.must(e.in.Accept(e.t.Context(), ""))
+			e.wait(5 * time.Second)
+			e.expectActive()
+		})
+	}
 }
 
 func TestEndCallsOfTeamsAndGroups(t *testing.T) {

@@ -70,6 +70,11 @@ func (c *Call) About(user invitation.User, device invitation.Device) invitation.
 	return c.ID
 }
 
+// Parties returns the terms that name the invitation of a send: its id, its users, its group call and its tag.
+func (c *Call) Parties(user invitation.User, device invitation.Device) *Terms {
+	return &Terms{ID: c.About(user, device), Caller: user, Callee: c.Callee, Adds: c.Adds, Tag: c.Tag}
+}
+
 // Continues reports whether a send repeats an invitation that a node has begun before.
 func (c *Call) Continues() bool { return c.Resumed != nil && c.Resumed.Local != invitation.LocalIdle }
 

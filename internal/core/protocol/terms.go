@@ -27,6 +27,14 @@ type Terms struct {
 // such an invitation with its own call to the caller.
 func (t *Terms) Separate() bool { return t.Conference || t.Adds != nil || t.Device == invitation.Agent }
 
+// IDs returns the id of the invitation, and then the id of the group call into which it leads, if there is one.
+func (t *Terms) IDs() []invitation.ID {
+	if t.Adds == nil || t.Adds.Roster == nil {
+		return []invitation.ID{t.ID}
+	}
+	return []invitation.ID{t.ID, t.Adds.Roster.ID}
+}
+
 // Check returns InvalidArgument for invalid terms, else OK. It does not check the caller, its device and the id, which
 // the node sets.
 func (t *Terms) Check() invitation.CallError {

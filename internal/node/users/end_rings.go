@@ -54,7 +54,7 @@ func (u *Users) findRings(ctx context.Context, user invitation.User, end *orders
 	for i := range known.Invitations {
 		v := &known.Invitations[i].View
 		failed := v.Stage == protocol.Ended && v.Outcome != invitation.Accepted
-		selected := matches(end, v.Terms.Tag, idsOf(v.Terms.ID, v.Terms.Adds)...) || inNamedTeam(user, end, v.Terms, known)
+		selected := matches(end, v.Terms.Tag, v.Terms.IDs()...) || inNamedTeam(user, end, v.Terms, known)
 		if failed || !selected {
 			continue
 		}
@@ -71,14 +71,6 @@ func (u *Users) findRings(ctx context.Context, user invitation.User, end *orders
 		}
 	}
 	return rings, err
-}
-
-// idsOf returns the id of an invitation, and the id of the group call into which it leads, if there is one.
-func idsOf(id invitation.ID, adds *protocol.Addition) []invitation.ID {
-	if adds == nil || adds.Roster == nil {
-		return []invitation.ID{id}
-	}
-	return []invitation.ID{id, adds.Roster.ID}
 }
 
 // inNamedTeam reports whether an order names another invitation of the same call from the user to a team.

@@ -45,10 +45,13 @@ func (u *Users) SendEnded(ctx context.Context, d facts.Device, send *protocol.Ca
 	if send.Tag == "" {
 		return u.Homes.Stopped(d, send)
 	}
+	search := endSearch{
+		terms: send.Parties(d.User, d.Name), askedAt: u.firstAskedAt(send), mayHaveRung: send.Continues(),
+	}
 	users := [...]invitation.User{d.User, send.Callee}
 	firstAnswers := make(chan struct{}, len(users))
 	for _, user := range users {
-		go u.searchEnd(ctx, user, d, send, sync.OnceFunc(func() { firstAnswers <- struct{}{} }))
+		go u.searchEnd(ctx, user, search, sync.OnceFunc(func() { firstAnswers <- struct{}{} }))
 	}
 	timeout := time.NewTimer(directoryTimeout)
 	defer timeout.Stop()
@@ -62,17 +65,29 @@ func (u *Users) SendEnded(ctx context.Context, d facts.Device, send *protocol.Ca
 	return u.Homes.Stopped(d, send)
 }
 
-// searchEnd asks the owner of one of a send's users until the answer is certain, and stops the send if there is an
-// order for it. It calls answered once the send may go on, or has been stopped.
-func (u *Users) searchEnd(
-	ctx context.Context, user invitation.User, d facts.Device, send *protocol.Call, answered func(),
-) {
+// CheckRecovered implements homes.CallOptions.Recovered. ctx bounds the search that it starts.
+func (u *Users) CheckRecovered(ctx context.Context, t *protocol.Terms, age time.Duration) {
+	search := endSearch{terms: t, askedAt: u.WallClock().Add(-age), mayHaveRung: true}
+	for _, user := range []invitation.User{t.Caller, t.Callee} {
+		go u.searchEnd(ctx, user, search, func() {})
+	}
+}
+
+// endSearch is an invitation of this node that an order may have ended.
+type endSearch struct {
+	terms       *protocol.Terms
+	askedAt     time.Time // by this node's wall clock
+	mayHaveRung bool      // the send has gone on, here or on another node
+}
+
+// searchEnd asks the owner of one of an invitation's users until the answer is certain, and stops the invitation if
+// there is an order for it. It calls answered once the send may go on, or has been stopped.
+func (u *Users) searchEnd(ctx context.Context, user invitation.User, s endSearch, answered func()) {
 	defer answered()
-	began := time.Now()
 	ctx, cancel := context.WithTimeout(ctx, endSearchTime)
 	defer cancel()
-	ids, askedAt := idsOf(send.About(d.User, d.Name), send.Adds), u.firstAskedAt(send)
-	query := &peerpb.EndQuery{User: string(user), InvitationId: ids[0][:], Tag: send.Tag, Node: u.Self}
+	ids, began := s.terms.IDs(), time.Now()
+	query := &peerpb.EndQuery{User: string(user), InvitationId: ids[0][:], Tag: s.terms.Tag, Node: u.Self}
 	if len(ids) > 1 {
 		query.CallId = ids[1][:]
 	}
@@ -81,18 +96,16 @@ func (u *Users) searchEnd(
 		if connect.CodeOf(err) == connect.CodeUnimplemented { // no node takes EndCalls while that owner is a member
 			return
 		}
+		s.mayHaveRung = s.mayHaveRung || time.Since(began) >= directoryTimeout
 		end, _ := response.(*peerpb.FoundEnd)
 		// The order travels with its age, because the clocks of the two nodes need not agree.
 		orderedAt := u.WallClock().Add(-time.Duration(end.GetAgeUs()) * time.Microsecond)
-		applies := end.GetNamed() || !orderedAt.Before(askedAt)
+		applies := end.GetNamed() || !orderedAt.Before(s.askedAt)
 		if end.GetFound() && applies {
-			_, _, _ = u.Homes.StopInvitation(ctx, homes.Stop{ID: ids[0], User: user}) // it notes the id even if it fails
+			_, _, _ = u.Homes.StopInvitation(ctx, homes.Stop{ID: s.terms.ID, User: user}) // it notes the id in any case
 			answered()
-			// The call may have been answered, on another node or while the owner was silent.
-			hasWaited := pause > firstEndRetry || time.Since(began) >= directoryTimeout
-			if hasWaited || send.Continues() {
-				terms := &protocol.Terms{ID: ids[0], Caller: d.User, Callee: send.Callee, Adds: send.Adds}
-				u.endElsewhere(ctx, end.GetText(), sidesOf(terms))
+			if s.mayHaveRung { // the call may have been answered
+				u.endElsewhere(ctx, end.GetText(), sidesOf(s.terms))
 			}
 			return
 		}
@@ -100,6 +113,7 @@ func (u *Users) searchEnd(
 			return
 		}
 		answered()
+		s.mayHaveRung = true
 		if !sleep.For(ctx, pause) {
 			return
 		}
@@ -149,7 +163,7 @@ func (u *Users) findEnd(_ context.Context, q *peerpb.EndQuery) (*peerpb.FoundEnd
 type passedSend struct {
 	user invitation.User
 	tag  string
-	ids  []invitation.ID // see idsOf
+	ids  []invitation.ID // see [protocol.Terms.IDs]
 	node string
 	at   time.Time
 }
