@@ -63,6 +63,8 @@ type Options struct {
 	// an argument. It must send that answer or a better one, and must not block. If Query is nil, the host sends
 	// NOT_FOUND.
 	Query func(d facts.Device, conn uint64, a *protocol.Answer)
+	// Rejected is called before the host rejects a send. It must not block, and may be nil.
+	Rejected func(*protocol.Attempt)
 	// Busy returns a user's do-not-disturb, which applies in addition to what the user's devices report. It must not
 	// block. If Busy is nil, no user has one.
 	Busy func(invitation.User) facts.Busy

@@ -113,11 +113,15 @@ func (h *Host) toInvitation(m *home.ToInvitation) {
 // rejectInvitation rejects an invitation for which the node has no room.
 func (h *Host) rejectInvitation(m *home.ToInvitation) {
 	if m.FromDevice != nil && m.FromDevice.Call != nil {
-		send := m.FromDevice.Call
-		h.options.Network.Device(m.Caller.Conn, &protocol.Down{Answer: &protocol.Answer{
+		send, from := m.FromDevice.Call, m.Caller.Device
+		a := &protocol.Answer{
 			Request: send.Request, RequestID: send.RequestID, Error: invitation.Unavailable,
 			Refusal: invitation.NodeBusy.Refusal(),
-		}})
+		}
+		h.carryOut(&home.Effect{
+			Conn: m.Caller.Conn, ToDevice: &protocol.Down{Answer: a},
+			Rejected: send.Attempt(from.User, from.Name, a.Error, a.Refusal),
+		})
 	}
 	_ = h.homes.TellAlways(m.Caller.Device, &home.ToHome{Device: m.Caller.Device, ID: m.ID, Done: true, Rejected: true})
 }

@@ -80,7 +80,7 @@ func (a *invitationActor) stage(s *home.Summary, now mono.Time) Stage {
 	return Stage{
 		View: s.View, Now: now, Sent: w.sent, From: w.stage, Since: w.reached, Rang: w.rang, Answered: w.answered,
 		Recovered: s.Sent == 0, Guessed: s.Guessed, OfflineKnown: w.offlineSent, SentEnded: w.sentEnded,
-		CallerAway: s.CallerOffline, Decided: w.decided,
+		CallerAway: s.CallerOffline, Decided: w.decided, CalleeConnected: !s.CalleeOffline && !s.CalleeSilent,
 	}
 }
 

@@ -24,6 +24,8 @@ type Stage struct {
 	Recovered  bool      // the invitation was recreated after the loss of a node, and its time of sending is unknown
 	Guessed    bool      // another node has reported the true outcome, which this node must not replace
 	CallerAway bool      // the caller's device is not connected to this node
+	// CalleeConnected is set if a device of the callee is known to be connected.
+	CalleeConnected bool
 
 	// EventCalleeOffline was sent, here or perhaps by another node
 	Unreachable  invitation.Reason // with EventCalleeOffline and EventCallerOffline: why the device does not answer

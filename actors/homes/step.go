@@ -57,6 +57,9 @@ func (h *Host) carryOut(e *home.Effect) {
 		if w := e.ToDevice.Welcome; w != nil && h.options.Calls != nil {
 			w.CallGrace, w.MaxAbsence = h.options.Calls.Config.Grace, h.options.Calls.Config.MaxAbsence
 		}
+		if e.Rejected != nil && h.options.Rejected != nil {
+			h.options.Rejected(e.Rejected)
+		}
 		h.options.Network.Device(e.Conn, e.ToDevice)
 	case e.ToInvitation != nil:
 		h.toInvitation(e.ToInvitation)

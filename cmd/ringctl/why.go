@@ -59,24 +59,23 @@ func (c *apiClient) explanation(e *apipb.ExplainResponse, when string) {
 		c.table(lines...)
 	}
 	switch {
-	case len(e.GetCalls()) > 0:
+	case len(e.GetCalls()) > 0, len(e.GetStoppedCalls()) > 0:
 	case when != "":
 		fmt.Fprintln(c.out, "\nThere is no record of a call to this user in that period.")
 	default:
 		fmt.Fprintln(c.out, "\nThere is no record of a call to this user.")
 	}
-	c.printCalls(e.GetCalls())
-	if len(e.GetOutgoingCalls()) > 0 {
-		fmt.Fprintln(c.out, "\nAnswered calls from this user:")
-	}
-	c.printCalls(e.GetOutgoingCalls())
-	if len(e.GetFailedOutgoingCalls()) > 0 {
-		fmt.Fprintln(c.out, "\nUnanswered calls from this user:")
-	}
-	c.printCalls(e.GetFailedOutgoingCalls())
+	c.printCalls("", e.GetCalls())
+	c.printCalls("Stopped calls to this user:", e.GetStoppedCalls())
+	c.printCalls("Answered calls from this user:", e.GetOutgoingCalls())
+	c.printCalls("Unanswered calls from this user:", e.GetFailedOutgoingCalls())
+	c.printCalls("Stopped calls from this user:", e.GetStoppedOutgoingCalls())
 }
 
-func (c *apiClient) printCalls(calls []*apipb.CallReport) {
+func (c *apiClient) printCalls(heading string, calls []*apipb.CallReport) {
+	if heading != "" && len(calls) > 0 {
+		fmt.Fprintln(c.out, "\n"+heading)
+	}
 	for _, call := range calls {
 		lines := []string{"", call.GetInvitation().GetId() + ": " + printable.Text(call.GetSummary())}
 		for _, step := range call.GetSteps() {

@@ -17,20 +17,29 @@ func (g *Gateway) addTask(user invitation.User, device invitation.Device, add *p
 		name: "add", empty: wire.AddState{}, enabled: true, ordered: true, repeated: true,
 		timeout: g.config.HookTimeout + changeTimeout,
 		run:     func(ctx context.Context) wire.Reply { return g.add(ctx, user, device, add) },
+		notAdmitted: func(code invitation.CallError, why invitation.Cause) {
+			g.noteRejectedAdd(user, device, add, code, why.Refusal())
+		},
+	}
+}
+
+// sendOf returns the send that an Add asks for.
+func sendOf(add *protocol.Add) *protocol.Call {
+	return &protocol.Call{
+		Request: protocol.Send, Key: add.Key, Callee: add.User, Content: add.Content, Timers: add.Timers,
+		Adds: &protocol.Addition{To: add.To, For: protocol.Adder{Transfer: add.Transfer}},
 	}
 }
 
 func (g *Gateway) add(
 	ctx context.Context, user invitation.User, device invitation.Device, add *protocol.Add,
 ) wire.Reply {
-	send := &protocol.Call{
-		Request: protocol.Send, Key: add.Key, Callee: add.User, Content: add.Content, Timers: add.Timers,
-		Adds: &protocol.Addition{To: add.To, For: protocol.Adder{Transfer: add.Transfer}},
-	}
+	send := sendOf(add)
 	if add.Cancel && add.Key == "" {
 		send.Key = "none" // for checkCall
 	}
 	if why := checkCall(user, send); why != nil {
+		g.noteRejectedAdd(user, device, add, invitation.InvalidArgument, why)
 		return wire.Reply{Error: invitation.InvalidArgument, Cause: why.Cause, Message: why.Text()}
 	}
 	var prepared *protocol.Addition

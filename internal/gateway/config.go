@@ -115,6 +115,8 @@ type Config struct {
 	// AllowUndecided allows a Send for which MayInvite has failed. It does not apply to presence queries, nor to a
 	// question that has used up its time in the queue of package permission while the back end works.
 	AllowUndecided bool
+	// Rejected, if set, is called before the gateway itself rejects a Send or an Add. It must not block.
+	Rejected func(*protocol.Attempt)
 	// PeerMessages lets a device send texts to a user without a call, if MayInvite allows the sender to invite that
 	// user. The default is that only the two sides of a call can send each other texts.
 	PeerMessages bool

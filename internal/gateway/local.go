@@ -222,6 +222,7 @@ func (l *Local) countCall(rate int) time.Duration {
 
 func (l *Local) answer(call *protocol.Call, a protocol.Answer) {
 	a.Request, a.RequestID = call.Request, call.RequestID
+	l.g.noteRejected(l.user, l.device, call, a.Error, a.Refusal)
 	go l.deliver(protocol.Down{Answer: &a})
 }
 

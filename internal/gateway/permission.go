@@ -49,7 +49,7 @@ func (g *Gateway) askAboutSend(
 		return a
 	}
 	q := questionAbout(caller, device, up.Call)
-	q.Session, q.Purpose = session, purposeOf(up.Call, opens)
+	q.Session, q.Purpose = session, up.Call.Adds.Purpose(opens)
 	if adds := up.Call.Adds; adds != nil && device == invitation.Agent {
 		q.Session = adds.Session
 	}
@@ -79,19 +79,6 @@ func questionAbout(caller invitation.User, device invitation.Device, send *proto
 		q.ByAPI = q.ByAPI && !q.Returned
 	}
 	return q
-}
-
-// purposeOf returns what a prepared send asks for. opens is set for the first invitations of an open call.
-func purposeOf(send *protocol.Call, opens bool) invitation.Purpose {
-	switch how := send.Adds.Adder(); {
-	case send.Adds == nil, opens:
-		return invitation.PurposeCall
-	case how.Returned.From != "":
-		return invitation.PurposeReturn
-	case how.Transfer:
-		return invitation.PurposeTransfer
-	}
-	return invitation.PurposeAdd
 }
 
 // mayCall is like mayInvite, but returns valid limits in whole seconds, and the first tag of the call. An invalid limit

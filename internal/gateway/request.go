@@ -62,6 +62,8 @@ type task struct {
 	timeout time.Duration
 	// run calls the hook. The caller fills in the reply's id, and the defaults of its body and of RetryAfter.
 	run func(context.Context) wire.Reply
+	// notAdmitted, if set, is called instead of run if a rate limit or an overload rejects the request.
+	notAdmitted func(invitation.CallError, invitation.Cause)
 }
 
 // task is the table of all requests.
@@ -123,6 +125,18 @@ func (g *Gateway) task(user invitation.User, device invitation.Device, body wire
 // admitTask returns the reply if the task is rejected. Otherwise the caller must call runTask. over is the time by
 // which the request exceeds a rate limit.
 func (g *Gateway) admitTask(t task, over time.Duration) (rejection wire.Reply, admitted bool) {
+	rejection, admitted = g.checkAdmission(t, over)
+	switch {
+	case admitted || t.notAdmitted == nil:
+	case over > 0:
+		t.notAdmitted(invitation.LimitExceeded, invitation.FrameRate)
+	default:
+		t.notAdmitted(invitation.Unavailable, invitation.NodeBusy)
+	}
+	return rejection, admitted
+}
+
+func (g *Gateway) checkAdmission(t task, over time.Duration) (rejection wire.Reply, admitted bool) {
 	switch {
 	case t.invalid:
 		return wire.Reply{Error: invitation.InvalidArgument}, false

@@ -32,6 +32,7 @@ func (n *Node) newHomes() *homes.Host {
 				return answer
 			})
 		},
+		Rejected:   n.attempts.Rejected,
 		Overloaded: func() bool { return n.gateway.Overloaded() },
 		Busy:       func(u invitation.User) facts.Busy { return n.doNotDisturb.Busy(u) },
 		Logout:     func(d facts.Device) directory.Logout { return n.orders.LogoutOf(d) },

@@ -47,9 +47,11 @@ func TestExplain(t *testing.T) {
 			}
 			want := []string{
 				"Do not disturb is on for another 1m0s, so only important calls ring.", "A device is connected.",
+				"This answer may be incomplete: without a history a node loses its stopped calls and pushes when it stops, " +
+					"and these nodes have started in the last hour: a, b, c.",
 				"It did not ring. The user was busy. The cause is not recorded. It may have been do not disturb, " +
 					"a device that had set busy or refused as busy, or a call that was not found.",
-				"It rang. Nobody answered in time.", "It did not ring. No device connected in time.",
+				"It rang. Nobody answered in time.", "It did not ring. The user was offline: no device connected in time.",
 			}
 			if !slices.Equal(got, want) {
 				t.Errorf("%s explains %q, want %q", n.Name(), got, want)

@@ -9,6 +9,7 @@
 //	askback        calls may-invite on the node whose program has made a request
 //	places         the number of calls that may-invite allows for a key
 //	eventsource    events for back ends
+//	attempts       the traces of stopped calls and the saved results of pushes, which explain why a call did not ring
 //	calllog        the users' missed and recent calls
 //	donotdisturb   the users' do-not-disturb
 //	orders         the back end's hang-ups, time limits and logouts
@@ -42,6 +43,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/session"
 	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/node/askback"
+	"github.com/ringfleet/ringfleet/internal/node/attempts"
 	"github.com/ringfleet/ringfleet/internal/node/calllog"
 	"github.com/ringfleet/ringfleet/internal/node/donotdisturb"
 	"github.com/ringfleet/ringfleet/internal/node/drafts"
@@ -90,6 +92,7 @@ type Node struct {
 	storage      *storage.Storage
 	drafts       *drafts.Saver // nil: there is no history
 	callLog      *calllog.Log
+	attempts     *attempts.Log
 	handlers     *agent.Handlers
 	hooks        *askback.Hooks    // nil if everybody may invite everybody
 	places       *places.Places    // nil like hooks
@@ -142,6 +145,7 @@ func Start(config Config) (*Node, error) {
 		}
 	}
 	n.storage.Start()
+	n.attempts.Start()
 	n.startSaving()
 	n.doNotDisturb.Saver.Start()
 	n.orders.Start()
@@ -171,6 +175,8 @@ func (n *Node) open() (err error) {
 		Deployment: c.DeploymentID, Events: c.Events, Node: c.Name, Address: c.ClientAddress, SpoolDir: c.SpoolDir,
 		DefaultRetention: c.DefaultRetention,
 	})
+	n.attempts = n.newAttempts()
+	c.Gateway.Rejected = n.attempts.Rejected
 	n.callLog = calllog.New(calllog.Config{
 		Self: c.Name, Storage: n.storage, Linger: c.Session.WithDefaults().Timers.Linger, WallClock: c.WallClock,
 		UserOf: func(conn uint64) invitation.User { return n.gateway.UserOf(conn) },
@@ -229,6 +235,7 @@ func (n *Node) open() (err error) {
 // forgetErased implements storage.Config.Forget.
 func (n *Node) forgetErased(user invitation.User) {
 	n.pushes.Erase(user)
+	n.attempts.Erase(user)
 	n.callLog.Erase(user)
 	if n.storage.KeepsHistory() {
 		n.Events().EraseOverdue(user)
@@ -298,13 +305,14 @@ func (n *Node) connect() {
 	n.handlers = agent.New(agent.Config{
 		Self: n.self(), Cluster: agentCluster{n}, Nodes: n.remote, Users: n.users, Busy: n.doNotDisturb, Outcomes: store,
 		Linger: c.Session.Timers.Linger, WallClock: c.WallClock, Carrier: n, Recorded: n.storage.Outcome,
-		Unregister: n.unregisterSession,
+		Unregister: n.unregisterSession, Rejected: n.attempts.Rejected,
 	})
 	n.startAskBack()
 	if c.Cluster != nil {
 		n.pushes.Connect(n.replicas, n.peers.IsCutOff)
 	}
 	n.pushes.Register(n.remote, n.peers.Names)
+	n.attempts.Register(n.remote, n.peers)
 	rpc.Handle(n.remote, rpc.GetNode, n.getNode, rpc.ReadOnly)
 	rpc.Handle(n.remote, rpc.GetStatus, n.getStatus, rpc.ReadOnly)
 	rpc.Handle(n.remote, rpc.DrainNode, n.drainNode)
@@ -437,6 +445,7 @@ func (n *Node) Shutdown(ctx context.Context) error {
 }
 
 func (n *Node) closeSavers(ctx context.Context) {
+	defer n.attempts.Close(ctx) // last, because the other two are more important
 	if err := n.doNotDisturb.Saver.Close(ctx); err != nil {
 		n.config.Logger.Warn("do-not-disturb not saved at shutdown", "error", err)
 	}

@@ -103,6 +103,9 @@ func (o observer) StageReached(s homes.Stage) {
 		return
 	}
 	n.tracer.Ended(s, n.system.Now().Sub(s.Now))
+	if wasIgnored(&s) {
+		n.attempts.Unacknowledged(s.View.Terms)
+	}
 	if !s.Guessed {
 		s.View.Terms = n.openCalls.Complete(s.View.Terms)
 		now := time.UnixMicro(s.Decided)

@@ -24,6 +24,7 @@ func (n *Node) openPushes() (err error) {
 	config := pushes.Config{
 		Self: c.Name, Push: c.Push, Links: c.Events.Links, WallClock: c.WallClock,
 		AllDevices: c.Session.Policy == session.Multi, Logger: c.Logger, SessionOf: n.sessionOfRequest,
+		Save: n.attempts.SavePush,
 	}
 	if fake, ok := c.Push.Store.(providerOpener); ok {
 		config.Open = fake.OpenProvider

@@ -3,7 +3,6 @@ package storage
 import (
 	"context"
 	"errors"
-	"math"
 	"time"
 
 	"connectrpc.com/connect"
@@ -36,7 +35,7 @@ func (s *Storage) listHistory(ctx context.Context, r *apipb.ListHistoryRequest) 
 	id, _ := invitation.ParseID(r.GetInvitationId()) // it is valid or empty
 	records, next, err := s.page(ctx, sqlstore.Query{
 		User: invitation.User(r.GetUser()), Side: invitation.Side(r.GetSide()), Unanswered: r.GetUnanswered(),
-		Since: timeOf(r.GetSinceTimeMs()), Until: timeOf(r.GetUntilTimeMs()), Limit: int(r.GetPageSize()),
+		Since: rpc.TimeOf(r.GetSinceTimeMs()), Until: rpc.TimeOf(r.GetUntilTimeMs()), Limit: int(r.GetPageSize()),
 		UserPrefix: r.GetUserPrefix(), ID: id, Tag: r.GetTag(),
 	}, r.GetPageToken())
 	if errors.Is(err, invitation.InvalidArgument) {
@@ -110,12 +109,4 @@ func optionalMs(d *time.Duration) *uint32 {
 		return nil
 	}
 	return new(rpc.DurationMs(*d))
-}
-
-// timeOf converts milliseconds since 1970. 0 is the zero time.
-func timeOf(ms uint64) time.Time {
-	if ms == 0 {
-		return time.Time{}
-	}
-	return time.UnixMilli(int64(min(ms, math.MaxInt64/1_000)))
 }

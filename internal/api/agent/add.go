@@ -108,6 +108,9 @@ func (h *Handlers) beginAdd(
 	g := ticket.ParseGroup(string(r.GetCallGroup()))
 	if g == nil || len(g.Members) == 0 {
 		why := invitation.Cause(r.GetCause())
+		add := callKey{caller: invitation.User(r.GetUser()), device: adder.Device, key: r.GetKey()}
+		purpose := (&protocol.Addition{For: adder}).Purpose(false)
+		h.config.Rejected(add.attempt(invitation.User(r.GetMember()), purpose, why.CallError(), why.Refusal()))
 		return nil, apierror.Refused(why.CallError(), 0, why.Refusal(), "the add")
 	}
 	if adder.Transfer {

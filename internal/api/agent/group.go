@@ -50,14 +50,17 @@ func (h *Handlers) sendGroupHere(ctx context.Context, r *apipb.SendGroupRequest)
 		_ = g.SetProfile(invitation.Profile{Name: r.GetCallerName(), Picture: r.GetCallerPicture()})
 		c.group, c.tag = g, r.GetTag()
 	})
+	callees := usersOf(r.GetCallees())
 	if err != nil {
+		h.noteNoAgent(err, groupKey(r.GetCaller(), r.GetKey()), invitation.PurposeCall, callees...)
 		return nil, refused(err)
 	}
-	c.noteOrigin(ctx, usersOf(r.GetCallees())...)
+	c.noteOrigin(ctx, callees...)
 	if first {
 		go c.send(c.agent.ctx, c.group.Send) // the node's timers bound this goroutine
 	}
 	if err := c.awaitSent(ctx); err != nil {
+		h.noteNoAgent(c.sendError(), c.key, invitation.PurposeCall, callees...)
 		return nil, err
 	}
 	return &apipb.SendGroupResponse{NotCalled: notCalled(c.err)}, nil

@@ -55,6 +55,9 @@ func (h *Handlers) ringMember(
 		return &apipb.AddMemberResponse{Invitation: found}, err
 	}
 	if refusal != nil {
+		if !isReturn(how) { // a return is refused whenever the member has hung up meanwhile
+			h.noteRefusedAdd(callKey{caller: terms.Caller, key: send.GetKey()}, terms.Callee, refusal)
+		}
 		return nil, refusal
 	}
 	if !isReturn(how) { // the nodes choose the key of a return

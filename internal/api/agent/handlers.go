@@ -34,6 +34,8 @@ type Config struct {
 	Unregister func(
 		ctx context.Context, user invitation.User, session string, known []peerwire.KnownDevice,
 	) (removed int, unassigned invitation.Device, err error)
+	// Rejected is called for a send or an add that is rejected before the gateway has seen it. It does not block.
+	Rejected func(*protocol.Attempt)
 	// Carrier logs devices in on this node.
 	Carrier client.Carrier
 }

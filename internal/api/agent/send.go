@@ -99,6 +99,7 @@ func (h *Handlers) sendAdding(
 		c.local, c.tag = l, r.GetTag()
 	})
 	if err != nil {
+		h.noteNoAgent(err, key, adds.Purpose(false), terms.Callee)
 		return nil, refused(err)
 	}
 	c.noteOrigin(ctx, terms.Callee)
@@ -111,6 +112,7 @@ func (h *Handlers) sendAdding(
 		return nil, keyUsed()
 	}
 	if err := c.awaitSent(ctx); err != nil {
+		h.noteNoAgent(c.sendError(), key, adds.Purpose(false), terms.Callee)
 		return nil, err
 	}
 	c.guest.awaitAnnounced(ctx)
@@ -150,14 +152,10 @@ func refused(err error) error {
 		why, _ := errors.AsType[*invitation.Refusal](err)
 		return apierror.Refused(code, after, why, "the send")
 	}
-	end, ended := errors.AsType[invitation.End](err)
-	switch {
-	case errors.Is(err, errBusy):
-		return apierror.Call(invitation.LimitExceeded, "%s", err.Error())
-	case ended && end == invitation.EndTooMany:
-		return apierror.Call(invitation.LimitExceeded,
-			"the caller has reached the limit of devices, and sending needs one more")
-	case ended && !end.Reconnect():
+	if limit := agentLimit(err); limit != "" {
+		return apierror.Call(invitation.LimitExceeded, "%s", limit)
+	}
+	if end, ended := errors.AsType[invitation.End](err); ended && !end.Reconnect() {
 		return apierror.New(connect.CodeFailedPrecondition, "the caller could not be logged in: %s", end.Row().When)
 	}
 	return apierror.Unavailable("the send timed out: retry with the same key")

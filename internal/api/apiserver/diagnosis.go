@@ -147,10 +147,11 @@ func explainRequest(ctx context.Context, backend Backend, r *apipb.ExplainReques
 		q.since, q.until = r.GetSinceTimeMs(), r.GetUntilTimeMs()
 	} else {
 		var err error
-		if named, err = q.find(ctx); err != nil {
+		if named, err = q.find(ctx); err == nil {
+			user = named.GetCallee()
+		} else if user = q.stoppedCallee(ctx); user == "" {
 			return nil, err
 		}
-		user = named.GetCallee()
 	}
 	owner, err := targetOfUser("user", user)
 	if err != nil {
@@ -172,18 +173,15 @@ func explainRequest(ctx context.Context, backend Backend, r *apipb.ExplainReques
 	if state != nil && pushes != nil && (registered != nil || !pushes.GetEnabled()) {
 		out.Findings = explain.Findings(out.User, out.Registrations, pushes.GetEnabled(), time.Now())
 	}
-	for _, i := range q.callsTo(ctx, owner, user, named, pushes.GetPushes()) {
-		i.Content, i.Response = "", ""
-		own := slices.DeleteFunc(slices.Clone(pushes.GetPushes()), func(p *apipb.PushRecord) bool {
-			return p.GetInvitationId() != i.GetId()
-		})
-		out.Calls = append(out.Calls, explain.Report(i, own))
+	if onlyStopped := q.id != "" && named == nil; !onlyStopped {
+		out.Calls = q.reports(ctx, q.callsTo(ctx, owner, user, named, pushes.GetPushes()), pushes.GetPushes())
 	}
 	q.addBusyCauses(ctx, owner, user, out.GetCalls())
-	if named == nil && q.hasHistory {
+	if q.id == "" && q.hasHistory {
 		out.OutgoingCalls, out.FailedOutgoingCalls = q.callsFrom(ctx, user)
 	}
 	q.addTalk(ctx, owner, user, slices.Concat(out.GetCalls(), out.GetOutgoingCalls()))
+	q.addAttempts(ctx, user, out)
 	out.Findings = slices.Concat(out.Findings, explain.WrongSettings(pushes.GetPushes()), q.missing)
 	return out, nil
 }
@@ -275,19 +273,21 @@ func (q *inquiry) callsTo(
 	return calls[:min(len(calls), q.limit())]
 }
 
-// callsFrom explains the user's own latest calls, because a complaint may come from either side. It reads a whole page,
-// because one call to a team leaves many unanswered invitations.
-func (q *inquiry) callsFrom(ctx context.Context, user string) (answered, failed []*apipb.CallReport) {
+// callsFrom explains the user's own latest answered and unanswered calls, because a complaint may come from either side.
+// It reads a whole page, because one call to a team leaves many unanswered invitations.
+func (q *inquiry) callsFrom(ctx context.Context, user string) ([]*apipb.CallReport, []*apipb.CallReport) {
+	var answered, failed []*apipb.Invitation
 	for _, i := range q.readHistory(ctx, user, clientpb.Side_SIDE_CALLER, rpc.MaxPage) {
 		list := &failed
 		if i.GetOutcome() == apipb.Outcome_OUTCOME_ACCEPTED {
 			list = &answered
 		}
 		if len(*list) < q.limit() && i.GetReason() != clientpb.Reason_REASON_ANSWERED_ELSEWHERE {
-			*list = append(*list, explain.Report(i, nil))
+			*list = append(*list, i)
 		}
 	}
-	return answered, failed
+	reports := q.reports(ctx, slices.Concat(answered, failed), nil)
+	return slices.Clip(reports[:len(answered)]), reports[len(answered):]
 }
 
 // readHistory returns the latest stored invitations in which a user has this side.

@@ -104,8 +104,8 @@ var endings = map[clientpb.Reason]string{
 	clientpb.Reason_REASON_CALLER_CANCELED:      "The caller canceled.",
 	clientpb.Reason_REASON_CALLER_LOGGED_OUT:    "The caller's device logged out.",
 	clientpb.Reason_REASON_CALLER_GONE:          "The caller's device lost its connection and did not come back.",
-	clientpb.Reason_REASON_CALLEE_OFFLINE:       "No device connected in time.",
-	clientpb.Reason_REASON_NO_RESPONSE:          "A device was connected but did not respond; it may have been asleep.",
+	clientpb.Reason_REASON_CALLEE_OFFLINE:       "The user was offline: no device connected in time.",
+	clientpb.Reason_REASON_NO_RESPONSE:          "A device was connected, but its app did not acknowledge the call.",
 	clientpb.Reason_REASON_EXPIRED:              "Nobody answered in time.",
 	clientpb.Reason_REASON_CALLER_OFFLINE:       "It was accepted, but the caller's device was away.",
 	clientpb.Reason_REASON_ACCEPT_NOT_CONFIRMED: "It was accepted, but the caller's device did not confirm that.",
@@ -130,12 +130,16 @@ func ending(i *apipb.Invitation) string {
 	return "It was " + outcome + " on the device " + i.GetCalleeDevice() + "."
 }
 
+const noRecordOfRing = "There is no record that it rang."
+
 // summary says whether an invitation rang and, if it did not, why.
 func summary(i *apipb.Invitation, pushes []*apipb.PushRecord) string {
 	rang := i.GetRangTimeMs() != 0 || i.GetOutcome() == apipb.Outcome_OUTCOME_EXPIRED
 	switch stage := i.GetStage(); {
+	case stage == apipb.Stage_STAGE_OFFERING && i.GetCalleeOffline():
+		return "It does not ring yet. The user is offline." + pushed(pushes)
 	case stage == apipb.Stage_STAGE_OFFERING:
-		return "It does not ring yet." + pushed(pushes)
+		return "It does not ring yet. No app has acknowledged it." + pushed(pushes)
 	case stage == apipb.Stage_STAGE_RINGING:
 		return "It is ringing."
 	case stage != apipb.Stage_STAGE_ENDED:
@@ -147,7 +151,7 @@ func summary(i *apipb.Invitation, pushes []*apipb.PushRecord) string {
 	case i.GetOutcome() == apipb.Outcome_OUTCOME_UNDELIVERED:
 		return "It did not ring. " + ending(i) + pushed(pushes)
 	case i.GetOutcome() == apipb.Outcome_OUTCOME_CANCELED: // a lost or older node does not record when it rang
-		return "There is no record that it rang. " + ending(i) + pushed(pushes)
+		return noRecordOfRing + " " + ending(i) + pushed(pushes)
 	}
 	return ending(i)
 }

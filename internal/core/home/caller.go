@@ -262,14 +262,14 @@ func (v *Invitation) awaitInvite(s *Step) {
 
 // rejectSend rejects the send because the callee has too many incoming invitations.
 func (v *Invitation) rejectSend(s *Step) {
+	attempt := v.facts.Invite.Attempt(invitation.LimitExceeded, invitation.IncomingLimit.Refusal())
 	for _, r := range v.exchange.requests {
 		if !r.pending {
 			continue
 		}
-		s.toDevice(v.connection(), &protocol.Down{Answer: &protocol.Answer{
-			Request: r.kind, RequestID: r.id, ID: v.id,
-			Error: invitation.LimitExceeded, Refusal: &invitation.Refusal{Cause: invitation.IncomingLimit},
-		}})
+		s.reject(v.connection(), &protocol.Answer{
+			Request: r.kind, RequestID: r.id, ID: v.id, Error: attempt.Error, Refusal: attempt.Refusal,
+		}, attempt)
 	}
 	v.closed = true
 	v.rejected = true

@@ -123,7 +123,8 @@ func (h *Home) request(s *Step, up *protocol.Up) {
 	case call.Request == protocol.Send && !sent:
 		counted, a := h.checkSend(s.Now, call, h.senders)
 		if a.Error != invitation.OK {
-			answerNow(s, h.conn, call, a)
+			a.Request, a.RequestID = call.Request, call.RequestID
+			s.reject(h.conn, new(a), call.Attempt(h.device.User, h.device.Name, a.Error, a.Refusal))
 			return
 		}
 		h.forward(s, id, up, counted)

@@ -109,6 +109,8 @@ type Effect struct {
 	// Unknown is set if ToDevice is the answer to a query of this device about an invitation that its home does not know.
 	// Other devices of the user may know it.
 	Unknown *facts.Device
+	// Rejected is set if ToDevice rejects a send.
+	Rejected *protocol.Attempt
 
 	ToInvitation *ToInvitation
 	ToHome       *ToHome
@@ -179,6 +181,13 @@ func (s *Step) notify(conn uint64, n *protocol.Notice) {
 	}{notice: *n}
 	m.Notice = &m.notice
 	s.toDevice(conn, &m.Down)
+}
+
+// reject is toDevice for an answer that rejects a send.
+func (s *Step) reject(conn uint64, a *protocol.Answer, attempt *protocol.Attempt) {
+	if conn != 0 {
+		s.Out = append(s.Out, Effect{Conn: conn, ToDevice: &protocol.Down{Answer: a}, Rejected: attempt})
+	}
 }
 
 // answer sends an answer with a notice to a connection.

@@ -463,11 +463,12 @@ func (inv *invitationActor) deadline(kind push.Kind) time.Time {
 
 // subject returns the subject of a record about a target. If t is nil, the subject is all registrations.
 func (inv *invitationActor) subject(t *target) subject {
+	rings := inv.ring != nil && inv.ring.kind == invitation.EventRinging
 	switch {
 	case t != nil:
-		return subject{kind: t.kind, terms: inv.terms, row: new(t.row)}
+		return subject{kind: t.kind, terms: inv.terms, row: new(t.row), rings: rings}
 	case inv.ring == nil || inv.end != nil && (inv.moved || len(inv.targets) > 0):
 		return subject{kind: push.Close, terms: inv.terms}
 	}
-	return subject{kind: push.Ring, terms: inv.terms}
+	return subject{kind: push.Ring, terms: inv.terms, rings: rings}
 }

@@ -51,7 +51,7 @@ const (
 	drainTimeout  = 2 * time.Second
 )
 
-// Config is what [New] needs. All of it is required, except Open.
+// Config is what [New] needs. All of it is required, except Open and Save.
 type Config struct {
 	Self string      // this node's name
 	Push push.Config // with a store, if it has apps
@@ -64,6 +64,8 @@ type Config struct {
 	Logger     *slog.Logger
 	// SessionOf returns the [push.Registration.Session] for a request, "" if it is unknown, or an error of the API.
 	SessionOf func(context.Context, *apipb.PutRegistrationRequest) (string, error)
+	// Save keeps a record beyond a restart. It must not block.
+	Save func(*apipb.PushRecord)
 	// Open returns the provider of an app. The default is [apps.Open].
 	Open func(push.App) (provider.Provider, error)
 }

@@ -80,6 +80,9 @@ type subject struct {
 	kind  push.Kind
 	terms *protocol.Terms    // nil for a test
 	row   *push.Registration // nil: all registrations of the callee
+	// rings is set if another device of the callee rings already. That is the case in most calls, so the reasons for not
+	// sending such a push are not saved.
+	rings bool
 }
 
 func (p *Pushes) newRecord(s subject) *apipb.PushRecord {
@@ -99,6 +102,9 @@ func (p *Pushes) notSent(s subject, why reason) *apipb.PushRecord {
 	r.Result, r.Reason, r.Message = apipb.PushResult_PUSH_RESULT_NOT_SENT, string(why), explanations[why]
 	p.metrics.notSent.WithLabelValues(r.GetKind(), r.GetReason()).Inc()
 	p.records.add(r)
+	if s.kind == push.Ring && !s.rings {
+		p.save(r)
+	}
 	return r
 }
 
@@ -112,7 +118,27 @@ func (p *Pushes) answered(s subject, number int, v provider.Verdict, took time.D
 		p.metrics.errors.WithLabelValues(r.GetApp(), v.Reason).Inc()
 	}
 	p.records.add(r)
+	if s.kind != push.Test {
+		p.save(r)
+	}
 	return r
+}
+
+func (p *Pushes) save(r *apipb.PushRecord) {
+	if p.config.Save != nil {
+		p.config.Save(r)
+	}
+}
+
+// DroppedUntil returns the time up to which records were dropped from memory to make room, or the zero time. p may be
+// nil.
+func (p *Pushes) DroppedUntil() time.Time {
+	if p == nil {
+		return time.Time{}
+	}
+	p.records.mu.Lock()
+	defer p.records.mu.Unlock()
+	return p.records.dropped
 }
 
 func explain(v provider.Verdict) string {
@@ -134,6 +160,8 @@ type records struct {
 	mu     sync.Mutex
 	ring   []*apipb.PushRecord
 	oldest int // the index in ring
+	// dropped is the time of the latest record that has made room for a newer record.
+	dropped time.Time
 }
 
 func (r *records) add(record *apipb.PushRecord) {
@@ -143,6 +171,7 @@ func (r *records) add(record *apipb.PushRecord) {
 		r.ring = append(r.ring, record)
 		return
 	}
+	r.dropped = time.UnixMilli(int64(r.ring[r.oldest].GetTimeMs()))
 	r.ring[r.oldest] = record
 	r.oldest = (r.oldest + 1) % maxRecords
 }

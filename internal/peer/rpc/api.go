@@ -109,3 +109,11 @@ func WaitToPoll(ctx context.Context) error {
 		return context.Cause(ctx)
 	}
 }
+
+// TimeOf converts milliseconds since 1970. 0 is the zero time.
+func TimeOf(ms uint64) time.Time {
+	if ms == 0 {
+		return time.Time{}
+	}
+	return time.UnixMilli(int64(min(ms, math.MaxInt64/1_000)))
+}

@@ -109,6 +109,13 @@ const (
 	// ListPushesHere does the same as ListPushes for the records of one node.
 	ListPushesHere = "ListPushesHere"
 
+	// ListAttempts collects the traces of attempts from all nodes and from the store. ListAttemptsHere returns the traces
+	// in the memory of one node. Their request is a peerpb.AttemptQuery.
+	ListAttempts     = "ListAttempts"
+	ListAttemptsHere = "ListAttemptsHere"
+	// ListSavedPushes returns push records from the store. Its request is a peerpb.SavedPushQuery.
+	ListSavedPushes = "ListSavedPushes"
+
 	// EraseUserHere removes a user from the memory of one node. Its request is an apipb.EraseUserRequest.
 	EraseUserHere = "EraseUserHere"
 

@@ -36,9 +36,9 @@ type Erased struct {
 	Registrations int
 }
 
-// EraseUser removes a user's registrations, do-not-disturb, records and saved events. The records of calls of two are
-// then missing from the other users' history, too. The other users of a group call keep their records, without this
-// user. Events and changes that are older than the time `now`, but arrive later, do not bring the user back.
+// EraseUser removes a user's registrations, do-not-disturb, records, traces and saved events. The records of calls of
+// two are then missing from the other users' history, too. The other users of a group call keep their records, without
+// this user. Events and changes that are older than the time `now`, but arrive later, do not bring the user back.
 // After an error other than [ErrUnfinished], call EraseUser again.
 //
 // Each [Order], [CallLimit] and [Logout] stays under a hash of the user id until it expires.
@@ -110,6 +110,9 @@ func (s *Store) finishErasure(ctx context.Context, e unfinishedErasure) (total i
 		if total += n; err != nil {
 			return total, err
 		}
+	}
+	if err := s.eraseTraces(ctx, invitation.User(e.user)); err != nil {
+		return total, err
 	}
 	if err := s.eraseUnsent(ctx, invitation.User(e.user)); err != nil {
 		return total, err

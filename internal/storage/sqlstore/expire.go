@@ -48,6 +48,8 @@ func (s *Store) Expire(ctx context.Context, now time.Time, retention time.Durati
 		{"ringfleet_call_limits", "user_id, call_id", orderedBeforeErasure("ringfleet_call_limits"), nil},
 		{"ringfleet_logouts", "user_id, device", "ordered_at < $1", []any{now.Add(-LogoutLifetime).UnixMilli()}},
 		{"ringfleet_logouts", "user_id, device", orderedBeforeErasure("ringfleet_logouts"), nil},
+		{"ringfleet_traces", traceKey, erasedTraceOf("caller_hash"), nil},
+		{"ringfleet_traces", traceKey, erasedTraceOf("callee_hash"), nil},
 		{"ringfleet_erasures", "user_hash", "erased_at < $1", []any{settled.UnixMilli()}},
 		{"ringfleet_places", placeKey, expiredPlace, []any{nowMs}},
 		{"ringfleet_place_keys", "key_hash", expiredPlaceKey, []any{now.Add(-placeKeep).UnixMilli()}},
@@ -59,6 +61,8 @@ func (s *Store) Expire(ctx context.Context, now time.Time, retention time.Durati
 		oldestDraft := []any{now.Add(-max(retention, minDraftKeep)).UnixMilli()}
 		rules = append(rules, rule{"ringfleet_history", historyKey, "ended_at < $1", oldest},
 			rule{"ringfleet_stays", stayKey, "ended_at < $1", oldest},
+			rule{"ringfleet_traces", traceKey, "made_at < $1", oldest},
+			rule{"ringfleet_trace_gaps", "slot", "until_at < $1", oldest},
 			rule{"ringfleet_seen", "user_hash", "until_at < $1", oldest},
 			rule{"ringfleet_deleted", "user_hash, entry", expiredDeletion, oldest},
 			rule{"ringfleet_backlog", backlogKey, "event_at < $1", []any{now.Add(-retention - trimLead).UnixMilli()}},

@@ -26,6 +26,7 @@ func newLimits() limits {
 		opBacklog:           {fair.New(3), bulk, limited},
 		opDrafts:            {bulk, limited},
 		opPlaces:            {fair.New(4), limited},
+		opTraces:            {fair.New(1), bulk, limited},
 		opErase:             {deletes, bulk, limited},
 		opExpire:            {deletes, bulk, limited},
 	}

@@ -23,6 +23,7 @@ const (
 	opBacklog           operation = "backlog"
 	opDrafts            operation = "drafts"
 	opPlaces            operation = "places"
+	opTraces            operation = "traces"
 	opErase             operation = "erase"
 	opExpire            operation = "expire"
 )
@@ -46,7 +47,7 @@ func newMetrics() *metrics {
 	}
 	for _, op := range []operation{
 		opCheck, opReadRegistrations, opWriteRegistration, opReadHistory, opWriteHistory, opDoNotDisturb, opErase, opExpire,
-		opOrders, opMarkSeen, opBacklog, opDrafts, opPlaces,
+		opOrders, opMarkSeen, opBacklog, opDrafts, opPlaces, opTraces,
 	} {
 		m.duration.WithLabelValues(string(op))
 		m.errors.WithLabelValues(string(op))

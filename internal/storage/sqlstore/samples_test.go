@@ -160,6 +160,7 @@ func fillSample(t *testing.T, s *sqlstore.Store) {
 	add(t, s, sampleCallsWithOneID()...)
 	fillSampleTag(t, s)
 	fillUnsent(t, s)
+	fillTraces(t, s)
 	_, err := s.EraseUser(ctx, "erased", sampleTime(400))
 	must(t, err)
 	request(t, s, sampleTime(0), "sample", 30*day)
@@ -326,6 +327,9 @@ func testSamples(t *testing.T, fresh database) {
 		}
 		s := d.open(t)
 		checkSample(t, s)
+		if format >= tracesFormat {
+			checkSampleTraces(t, s)
+		}
 		if format >= 14 {
 			checkSampleTag(t, s)
 		}

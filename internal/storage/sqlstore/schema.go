@@ -367,6 +367,30 @@ var migrations = []migration{{
 		`ALTER TABLE ringfleet_history ADD COLUMN {unless present} tag {key} NOT NULL DEFAULT ''`,
 		`CREATE INDEX IF NOT EXISTS ringfleet_history_tag ON ringfleet_history (tag, ended_at, invitation) WHERE tag <> ''`,
 	},
+}, {
+	minReader: 1,
+	statements: []string{
+		// A row is a [Trace], and hash is a hash of its data. An erasure by a node of an earlier version leaves these rows
+		// behind, and Expire then finds them by the hashes of their users.
+		`CREATE TABLE IF NOT EXISTS ringfleet_traces (
+			made_at     BIGINT NOT NULL,
+			hash        BIGINT NOT NULL,
+			kind        INTEGER NOT NULL,
+			invitation  {key} NOT NULL,
+			caller_hash {key} NOT NULL,
+			callee_hash {key} NOT NULL,
+			data        {bytes} NOT NULL,
+			PRIMARY KEY (made_at, hash)
+		)`,
+		`CREATE INDEX IF NOT EXISTS ringfleet_traces_caller ON ringfleet_traces (caller_hash, kind, made_at)`,
+		`CREATE INDEX IF NOT EXISTS ringfleet_traces_callee ON ringfleet_traces (callee_hash, kind, made_at)`,
+		`CREATE INDEX IF NOT EXISTS ringfleet_traces_invitation ON ringfleet_traces (invitation)`,
+		// A row is an entry of [Gaps].
+		`CREATE TABLE IF NOT EXISTS ringfleet_trace_gaps (
+			slot     {key} NOT NULL PRIMARY KEY,
+			until_at BIGINT NOT NULL
+		)`,
+	},
 }}
 
 // probes name the columns that this version uses. They fail if one is missing.
@@ -387,6 +411,8 @@ var probes = []string{
 	`SELECT cluster_name, sink, run, taken_at FROM ringfleet_turns LIMIT 0`,
 	`SELECT ` + placeColumns + ` FROM ringfleet_places LIMIT 0`,
 	`SELECT ` + placeKeyColumns + ` FROM ringfleet_place_keys LIMIT 0`,
+	`SELECT ` + traceColumns + ` FROM ringfleet_traces LIMIT 0`,
+	`SELECT slot, until_at FROM ringfleet_trace_gaps LIMIT 0`,
 	`SELECT user_hash, until_at FROM ringfleet_seen LIMIT 0`,
 	`SELECT user_hash, entry, until_at FROM ringfleet_deleted LIMIT 0`,
 	`SELECT user_hash, erased_at FROM ringfleet_erasures LIMIT 0`,

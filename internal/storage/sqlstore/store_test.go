@@ -145,6 +145,9 @@ var tests = []struct {
 	{"FailedMigration", testFailedMigration},
 	{"MissingTable", testMissingTable},
 	{"Tags", testTags},
+	{"TracesOfACallerAreBounded", testTracesOfACallerAreBounded},
+	{"TracesAreErased", testTracesAreErased},
+	{"TracesExpire", testTracesExpire},
 	{"Samples", testSamples},
 	{"KilledWriter", testKilledWriter},
 }

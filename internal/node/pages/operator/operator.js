@@ -263,7 +263,7 @@ const time = (ms) => (Number(ms) ? new Date(Number(ms)).toLocaleString() : "");
 const list = (title, items) =>
   items.length ? [element("h3", {}, title), element("ul", {}, ...items.map((item) => element("li", {}, item)))] : [];
 
-function showExplanation({ user, findings, registrations, calls, outgoingCalls, failedOutgoingCalls }, at) {
+function showExplanation({ user, findings, registrations, calls, stoppedCalls, ...fromUser }, at) {
   const report = ({ invitation, summary, steps }) => {
     const first = Number(steps[0]?.timeMs);
     const offset = (ms) => (first && Number(ms) ? `+${((ms - first) / 1000).toFixed(2)} s` : "");
@@ -273,17 +273,19 @@ function showExplanation({ user, findings, registrations, calls, outgoingCalls, 
       element("p", { className: "hint" }, `Invitation ${invitation.id}`),
     );
   };
+  const section = (title, reports) => (reports.length ? [element("h3", {}, title), ...reports.map(report)] : []);
+  const none = calls.length + stoppedCalls.length === 0;
   id("explanation").replaceChildren(
     ...list(`${user.user} now`, findings),
     ...list("Devices", user.devices.map((d) => `${d.device}: ${d.connected ? "connected to" : "offline, last on"} ${d.node}`)),
     ...list("Registered for pushes", registrations.map((r) =>
       `${r.device}: ${r.app} (${r.provider}), since ${time(r.registeredTimeMs)}${r.error && `; rejected with ${r.error}`}`)),
-    element("h3", {}, calls.length ? "Calls" : `There is no record of a call to this user${at && " in that period"}`),
-    ...calls.map(report),
-    ...(outgoingCalls.length ? [element("h3", {}, "Answered calls from this user")] : []),
-    ...outgoingCalls.map(report),
-    ...(failedOutgoingCalls.length ? [element("h3", {}, "Unanswered calls from this user")] : []),
-    ...failedOutgoingCalls.map(report),
+    ...(none ? [element("h3", {}, `There is no record of a call to this user${at && " in that period"}`)] : []),
+    ...section("Calls", calls),
+    ...section("Stopped calls to this user", stoppedCalls),
+    ...section("Answered calls from this user", fromUser.outgoingCalls),
+    ...section("Unanswered calls from this user", fromUser.failedOutgoingCalls),
+    ...section("Stopped calls from this user", fromUser.stoppedOutgoingCalls),
   );
 }
 

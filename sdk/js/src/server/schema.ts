@@ -869,6 +869,13 @@ export interface ExplainResponse {
   outgoingCalls?: CallReport[];
   /** The same for the calls from the user that were not answered. */
   failedOutgoingCalls?: CallReport[];
+  /**
+   * At most 10 calls to the user that a rule, a limit, full places or a failure has stopped, the newest first. They
+   * never became invitations, so they are in no history and no call log.
+   */
+  stoppedCalls?: CallReport[];
+  /** The same for the calls from the user. */
+  stoppedOutgoingCalls?: CallReport[];
 }
 
 /** User is a user's session. */
@@ -930,6 +937,8 @@ export interface CallReport {
   summary?: string;
   /** The oldest first. */
   steps?: CallStep[];
+  /** For a stopped call: the cause that the caller has received, such as "PLACES_TAKEN". Empty if there was none. */
+  cause?: string;
 }
 
 /** CallStep is something that happened to an invitation. */
