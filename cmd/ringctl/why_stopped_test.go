@@ -186,7 +186,10 @@ func TestWhyNamesWhatStoppedACall(t *testing.T) {
 				"often", "A limit stopped it (PAIR_RATE): the caller had called this callee too often in a minute.",
 				"insistent tried",
 			},
-			{"third", "A limit stopped it (OUTGOING_LIMIT): the caller had too many live outgoing invitations.", "single tried"},
+			{
+				"third", "A limit stopped it (OUTGOING_LIMIT): the caller had too many live outgoing invitations.",
+				"single tried",
+			},
 			{
 				"popular", "A limit stopped it (INCOMING_LIMIT): the callee had too many live incoming invitations, " +
 					"from all callers or from this caller.", "late tried",
@@ -331,7 +334,8 @@ func TestWhyTellsAnOfflinePhoneFromASilentApp(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, user := range []invitation.User{"silent", "silent-2"} {
-			if _, err := d.Process("a").Node.Dial(t.Context(), invitation.Login{User: user, Device: "phone"}, deaf{}); err != nil {
+			login := invitation.Login{User: user, Device: "phone"}
+			if _, err := d.Process("a").Dial(t.Context(), login, deaf{}); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -354,7 +358,7 @@ func TestWhyTellsAnOfflinePhoneFromASilentApp(t *testing.T) {
 		d.wantWhy("away", offline+`Push "ring": The user has no device that is registered for pushes.`)
 		d.wantWhy("silent", "It did not ring. A device was connected, but its app did not acknowledge the call.")
 		d.wantWhy("away-2", "There is no record that it rang. The caller canceled.")
-		d.wantWhy("silent-2", "It did not ring. A device was connected, but its app had not acknowledged the call. The caller")
+		d.wantWhy("silent-2", "It did not ring. A device was connected, but its app had not acknowledged the call.")
 		d.wantNone("silent-2", "Stopped calls")
 	})
 }

@@ -273,8 +273,8 @@ func (q *inquiry) callsTo(
 	return calls[:min(len(calls), q.limit())]
 }
 
-// callsFrom explains the user's own latest answered and unanswered calls, because a complaint may come from either side.
-// It reads a whole page, because one call to a team leaves many unanswered invitations.
+// callsFrom explains the user's own latest answered and unanswered calls, because a complaint may come from either
+// side. It reads a whole page, because one call to a team leaves many unanswered invitations.
 func (q *inquiry) callsFrom(ctx context.Context, user string) ([]*apipb.CallReport, []*apipb.CallReport) {
 	var answered, failed []*apipb.Invitation
 	for _, i := range q.readHistory(ctx, user, clientpb.Side_SIDE_CALLER, rpc.MaxPage) {

@@ -177,8 +177,8 @@ func (l *Log) allows(rate *ratelimit.Keyed[uint64], caller invitation.User) bool
 	return rate.Take(time.Since(l.started), maphash.String(l.seed, string(caller))) == 0
 }
 
-// noteFlood leaves a gap for an attempt above its caller's rate. A caller who floods many callees leaves one gap for all
-// users, because a gap for each callee would cause a write for each attempt. The caller holds mu.
+// noteFlood leaves a gap for an attempt above its caller's rate. A caller who floods many callees leaves one gap for
+// all users, because a gap for each callee would cause a write for each attempt. The caller holds mu.
 func (l *Log) noteFlood(trace *peerpb.Attempt) {
 	caller := invitation.User(trace.GetCaller())
 	until := timeOf(trace).Truncate(gapStep).Add(gapStep)

@@ -43,7 +43,9 @@ func (l *Log) Register(remote *rpc.Nodes, members Members) {
 }
 
 // list merges the answers of all nodes and of the store.
-func (l *Log) list(ctx context.Context, remote *rpc.Nodes, members Members, q *peerpb.AttemptQuery) *peerpb.AttemptList {
+func (l *Log) list(
+	ctx context.Context, remote *rpc.Nodes, members Members, q *peerpb.AttemptQuery,
+) *peerpb.AttemptList {
 	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
 	nodes := members.Names()
