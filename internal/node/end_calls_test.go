@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"connectrpc.com/connect"
+
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/core/session"
@@ -304,7 +306,10 @@ func TestEndCallsRejectsBadRequests(t *testing.T) {
 	runEnding(t, "over HTTP", func(e *ending) {
 		id := invitation.NewID("bob", "phone", "k").String()
 		for _, r := range []*apipb.EndCallsRequest{
-			{Tag: tripTag}, {User: "bob"}, {User: "bob", Tag: tripTag, InvitationId: id}, {User: "bob", InvitationId: "7"},
+			{Tag: tripTag},
+			{User: "bob"},
+			{User: "bob", Tag: tripTag, InvitationId: id},
+			{User: "bob", InvitationId: "7"},
 			{User: "bob", Tag: strings.Repeat("t", invitation.MaxTag+1)},
 			{User: "bob", Tag: tripTag, Text: strings.Repeat("t", invitation.MaxEndText+1)},
 		} {
@@ -570,4 +575,21 @@ func TestEndCallsOfTheAPI(t *testing.T) {
 			e.expectHungUp(time.Second, in)
 		})
 	}
+}
+
+func TestEndCallsInGoWithoutAHook(t *testing.T) {
+	runLasting(t, "a tag from the API", func(c *ringfleet.Config) { c.Decide = nil }, func(w *lasting) {
+		e, api := &ending{office: &office{lasting: w}}, w.Nodes()[1].API()
+		for _, key := range []string{"first", "second"} { // the first request spares the second call
+			_, err := api.SendInvitation(w.t.Context(), connect.NewRequest(&apipb.SendInvitationRequest{
+				Caller: "alarm", Callee: "bob", Key: key, Tag: tripTag,
+			}))
+			w.must(err)
+			in := <-w.bob.rings
+			ended, err := api.EndCalls(w.t.Context(), connect.NewRequest(&apipb.EndCallsRequest{User: "alarm", Tag: tripTag}))
+			w.must(err)
+			e.expectResponse(ended.Msg, 0, 1)
+			e.expectCanceled(time.Second, in)
+		}
+	})
 }
