@@ -69,7 +69,7 @@ func (s calls) EndCalls(
 	case hasID == hasTag:
 		return nil, invalid("want either invitation_id or tag")
 	case !invitation.ValidText(r.Msg.GetTag(), invitation.MaxTag):
-		return nil, invalid("tag: want at most %d bytes of UTF-8", invitation.MaxTag)
+		return nil, invalidTag()
 	case !invitation.ValidText(r.Msg.GetText(), invitation.MaxEndText):
 		return nil, invalid("text: want at most %d bytes of UTF-8", invitation.MaxEndText)
 	case hasID:

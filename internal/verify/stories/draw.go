@@ -60,6 +60,9 @@ var (
 	scenesOfNodes = []scene{{16, (*author).failNode}, {4, (*author).orderUnheard}}
 )
 
+// hasTags reports whether the story of a seed has tags. Three of four have them.
+func hasTags(seed uint64) bool { return seed%4 != 0 }
+
 // Draw returns the story of a seed. Every third story is a story of two.
 func Draw(seed uint64) Story {
 	a := &author{Rand: rand.New(rand.NewPCG(seed, 0x5707))}
@@ -69,6 +72,7 @@ func Draw(seed uint64) Story {
 		Devices:  pick(a, "single", "multi"),
 		Media:    pick(a, "reported", "reported", "reported", "reported", "unreported", "unreported", "blocked"),
 		WithTwin: seed%3 == 0,
+		Tags:     hasTags(seed),
 	}
 	if a.chance(10) {
 		a.story.Limit = a.seconds(20, 180)

@@ -28,6 +28,7 @@ func DrawRings(seed uint64) Story {
 		Devices:   pick(a.author, "single", "multi"),
 		Media:     pick(a.author, "reported", "reported", "reported", "reported", "unreported", "blocked"),
 		LowLimits: a.chance(15),
+		Tags:      hasTags(seed),
 	}
 	a.cast = []string{ann, ben, cat, dan}
 	a.nodesFail = a.chance(35)

@@ -250,6 +250,7 @@ func recordsOfHistory(history *apipb.ListHistoryResponse) (records []judge.Recor
 		records = append(records, judge.Record{
 			Invitation:  id,
 			Call:        cmp.Or(r.GetCallId(), id),
+			Tag:         r.GetInvitation().GetTag(),
 			Missed:      r.GetUnanswered(),
 			Ended:       ended != nil,
 			Talk:        time.Duration(ended.GetTalkMs()) * time.Millisecond,

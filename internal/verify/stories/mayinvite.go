@@ -69,6 +69,9 @@ func (w *world) decide(q judge.Question) map[string]any {
 	if beganWithTwo && w.story.Limit > 0 {
 		answer["max_talk_ms"] = w.story.Limit / time.Millisecond
 	}
+	if w.story.Tags {
+		answer["tag"] = judge.TagFor(q)
+	}
 	return answer
 }
 

@@ -47,6 +47,7 @@ type Story struct {
 	Lies     bool          // the apps are modified: they use their keys again, and may replay tickets
 
 	LowLimits bool // each user but zoe may begin two calls at once, and one a minute
+	Tags      bool // may-invite gives each call a tag
 }
 
 // Step is one thing that somebody does. A step that is impossible at its time does nothing.
@@ -76,6 +77,9 @@ func (s Story) String() string {
 	}
 	if s.LowLimits {
 		text.WriteString(" low-limits=true")
+	}
+	if s.Tags {
+		text.WriteString(" tags=true")
 	}
 	if s.Lies {
 		text.WriteString(" lies=true")
@@ -133,6 +137,8 @@ func (s *Story) parseSettings(words []string) (err error) {
 			s.Desk, err = value, oneOf(value, users...)
 		case "low-limits":
 			s.LowLimits, err = strconv.ParseBool(value)
+		case "tags":
+			s.Tags, err = strconv.ParseBool(value)
 		case "lies":
 			s.Lies, err = strconv.ParseBool(value)
 		case "twin":

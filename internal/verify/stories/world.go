@@ -70,6 +70,7 @@ func Play(t *testing.T, story Story, trace bool) *judge.Chronicle {
 		NoMedia:      cmp.Or(story.NoMedia, defaultNoMedia),
 		Desk:         story.Desk,
 		LowLimits:    story.LowLimits,
+		Tags:         story.Tags,
 		Lies:         story.Lies,
 		Apart:        [2]string{ben, eve},
 	}

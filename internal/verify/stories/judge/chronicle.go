@@ -68,6 +68,7 @@ type Chronicle struct {
 	Apart        [2]string     // the users whom may-invite keeps apart
 	Desk         string        // the user whose apps have call waiting
 	LowLimits    bool          // the users have [LowBurst] and [LowInterval]
+	Tags         bool          // may-invite answers with [TagFor]
 	OldTickets   []OldTicket   // that modified apps have shown
 	Lies         bool          // modified apps use their keys again, and show old tickets
 	LastStep     Time          // of the story; what follows only ends the calls
@@ -282,7 +283,9 @@ type Question struct {
 	Returned   bool   `json:"returned"`
 	InProgress bool   `json:"in_progress"`
 	Entering   bool   `json:"entering"`
+	Tag        string `json:"tag"`
 	Call       *struct {
+		ID      string   `json:"id"`
 		Members []string `json:"members"`
 		Open    bool     `json:"open"`
 	} `json:"call"`
@@ -298,6 +301,7 @@ type Event struct {
 
 	Invitation        string   `json:"invitation"`
 	ChannelID         string   `json:"channel_id"`
+	Tag               string   `json:"tag"`
 	Bills             []Bill   `json:"bills"`
 	CallID            string   `json:"call_id"`
 	Caller            string   `json:"caller"`
@@ -333,6 +337,7 @@ type Bill struct {
 	User      string `json:"user"`
 	TalkMs    int64  `json:"talk_ms"`
 	Estimated bool   `json:"estimated"`
+	Tag       string `json:"tag"`
 }
 
 // Callee is an entry in a group_ended event.
@@ -345,6 +350,7 @@ type Callee struct {
 type Record struct {
 	Invitation  string
 	Call        string
+	Tag         string // only in the history
 	Missed      bool
 	Ended       bool // it has the fields below
 	Talk        time.Duration

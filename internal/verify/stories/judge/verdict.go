@@ -37,6 +37,7 @@ const (
 	Media       Check = "media"
 	MediaTime   Check = "time with media"
 	NoMedia     Check = "no_media"
+	Tagged      Check = "tags"
 	SameAsPair  Check = "declined add"
 )
 
@@ -44,7 +45,7 @@ const (
 var Checks = []Check{
 	Busy, Answer, RingLasts, RingShows, RingEnds, Return, Consent, Join, Roster, EndCause, NotAlone, Obeyed, Released,
 	AppTalk, History, CallLog, Missed, Members, Pushed, CallEnded, MemberLeft, Billed, Estimate, Unconfirmed, Media,
-	MediaTime, NoMedia, SameAsPair,
+	MediaTime, NoMedia, Tagged, SameAsPair,
 }
 
 // Ruling is the result of one check for one call. For the checks of rings, each ring is a call.
@@ -134,6 +135,7 @@ func Judge(c *Chronicle) Verdict {
 	}
 	t.checkInventedCalls()
 	t.checkBacklog()
+	t.checkTags()
 	return t.Verdict
 }
 
