@@ -14,6 +14,7 @@ import (
 func TestGetUserShowsHistory(t *testing.T) {
 	s := testdb.SQLite(t)
 	ended := protocol.Event{
+		Tag:  "trip 7",
 		Kind: invitation.EventEnded, ID: invitation.NewID("alice", "phone", "key"), At: time.Now().UnixMicro(),
 		Caller: "alice", Callee: "bob", Outcome: invitation.Accepted, Local: invitation.LocalAcceptedByRemote,
 	}
@@ -34,6 +35,8 @@ func TestGetUserShowsHistory(t *testing.T) {
 	prints(`"history":\[.*"talkMs":83000`, "--output", "json", "get", "user", "bob")
 	prints(ended.ID.String()+` +alice +bob .* 1m23s +1m0s/-\n$`, "get", "history", "ali")
 	prints(`TALK +MEDIA\n$`, "get", "history", "acme:")
+	prints(ended.ID.String()+` +alice +bob `, "get", "tag", "trip 7")
+	prints(`TALK +MEDIA\n$`, "get", "tag", "trip")
 	prints(`"records":\[.*"talkMs":83000`, "--output", "json", "get", "history", "b")
 	if err := s.Close(); err != nil {
 		t.Fatal(err)

@@ -116,6 +116,7 @@ func (h *Handlers) sendAdding(
 		return nil, err
 	}
 	c.guest.awaitAnnounced(ctx)
+	terms.Tag = c.tag // a repeated request may have another one
 	return &apipb.SendInvitationResponse{Invitation: fromClient(&terms, c.local)}, nil
 }
 

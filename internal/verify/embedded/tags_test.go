@@ -311,7 +311,8 @@ func TestATeamAndAnOpenCallOfTheAPIHaveTheirTag(t *testing.T) {
 func TestAnAddCanGiveACallItsFirstTag(t *testing.T) {
 	runDispatch(t, func(d *dispatch) {
 		d.answerWith(func(q invitation.Question) invitation.Decision {
-			return invitation.Decision{Allow: true, Tag: map[invitation.Purpose]string{invitation.PurposeAdd: "case-3"}[q.Purpose]}
+			tags := map[invitation.Purpose]string{invitation.PurposeAdd: "case-3"}
+			return invitation.Decision{Allow: true, Tag: tags[q.Purpose]}
 		})
 		d.login("b", "bo")
 		d.login("c", "cy")
