@@ -29,6 +29,7 @@ type Call struct {
 	// successor is like crossing, but a push has given the application a call of its own for that invitation. This call
 	// ends, and then the successor is accepted.
 	successor *Call
+	address   invitation.User // what the user has dialed, if the branches ring for an address
 
 	inbox    []received
 	changed  chan struct{} // closed by wake; nil: no method waits
@@ -150,9 +151,15 @@ func (call *Call) ID() invitation.ID {
 	return read(call, func() invitation.ID { return call.main.id() })
 }
 
-// Peer returns the other user. In a call to a team that is the first member until one has accepted.
+// Peer returns the other user. In a call to a team that is the first member until one has accepted. In a call
+// to an address it is that address until then.
 func (call *Call) Peer() invitation.User {
-	return read(call, func() invitation.User { return call.main.inv.peer })
+	return read(call, func() invitation.User {
+		if call.showsAddress() {
+			return call.address
+		}
+		return call.main.inv.peer
+	})
 }
 
 // PeerProfile returns the name and the picture of [Call.Peer], as far as they are known. A caller learns them when a

@@ -24,6 +24,8 @@ const refuseAfter = 2 * time.Second
 // If a call to that user is not answered yet, Call returns it, so a double click rings once. If a call from that user
 // rings here, Call accepts and returns it. If the two users call each other at the same time, the call of the user
 // whose id sorts first continues, and both get it as the answer to their own call.
+//
+// If the callee is an address, such as "support", Call rings the users whom the back end names, as a team.
 func (c *Client) Call(ctx context.Context, callee invitation.User, options CallOptions) (*Call, error) {
 	call, err := c.lockToCall(ctx, options.Video, callee)
 	if call != nil || err != nil {
@@ -40,6 +42,9 @@ func (c *Client) Call(ctx context.Context, callee invitation.User, options CallO
 	c.unlockAndFlush()
 	if err == nil {
 		_, err = c.awaitAnswer(ctx, w)
+	}
+	if err != nil {
+		err = call.followAddress(ctx, l, options, err)
 	}
 	return call.afterSend(ctx, err)
 }
@@ -183,7 +188,13 @@ func (p *phone) remove(call *Call) {
 func (p *phone) callWith(users []invitation.User, video bool) *Call {
 	toOther := func(b *branch) bool { return !slices.Contains(users, b.inv.peer) }
 	for _, call := range p.calls {
-		if call.decider != nil || call.hungUp || call.main.leg.InGroup() || slices.ContainsFunc(call.branches, toOther) {
+		if call.decider != nil || call.hungUp || call.main.leg.InGroup() {
+			continue
+		}
+		if call.address != "" && slices.Equal(users, []invitation.User{call.address}) {
+			return call
+		}
+		if slices.ContainsFunc(call.branches, toOther) {
 			continue
 		}
 		if call.main.accepting() && !call.main.inv.separate() ||

@@ -250,7 +250,9 @@ func (conn *connection) awaitWelcome(ctx context.Context, link wire.Link) {
 
 // newLogin returns the login for a new connection.
 func (c *Client) newLogin() invitation.Login {
-	login := invitation.Login{User: c.user, Device: c.device, Profile: c.options.Profile, Groups: c.options.Groups}
+	login := invitation.Login{
+		User: c.user, Device: c.device, Profile: c.options.Profile, Groups: c.options.Groups, ObeysRelayOnly: true,
+	}
 	login.Words, login.MoreWords = c.loginReports()
 	if b := c.readLazy().busy; b != nil {
 		login.Busy, b.sent = c.remainingBusy(), b.sent || !b.explicitZero

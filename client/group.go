@@ -20,6 +20,7 @@ import (
 type GroupInvitation struct {
 	c       *Client
 	name    string
+	grant   string             // from the node, if the callees ring for an address
 	members []*LocalInvitation // excludes the invitations that the node rejected
 	keySet  bool               // the name is from SetKey or from a saved call
 	open    bool

@@ -22,6 +22,17 @@ func init() {
 		_ = l.withdraw(true) // it may have ended, or have been confirmed
 	}
 	clienthook.SavedAddition = func(saved any) **protocol.Addition { return &saved.(*Saved).addition }
+	clienthook.Address = func(local any) *protocol.Address {
+		l := local.(*LocalInvitation)
+		l.c.mu.Lock()
+		defer l.c.mu.Unlock()
+		return l.address
+	}
+	clienthook.SetGrant = func(group any, grant string) error {
+		g := group.(*GroupInvitation)
+		return g.set(func() { g.grant = grant })
+	}
+	clienthook.SavedGrant = func(saved any) *string { return &saved.(*Saved).grant }
 	clienthook.SetAddition = func(local any, a *protocol.Addition) error {
 		l := local.(*LocalInvitation)
 		return l.set(func() { l.adds = a })

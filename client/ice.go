@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -10,10 +11,26 @@ import (
 
 // ICEConfiguration returns the node's STUN and TURN servers, with new credentials. Ask again before an ICE restart. The
 // result is empty if the node has no servers. While the client has no connection, it waits until ctx is done.
+//
+// The back end can demand the relay for one call, so send no media on a direct path if the result has RelayOnly.
 func (call *Call) ICEConfiguration(ctx context.Context) (invitation.ICEConfiguration, error) {
+	relayOnly, err := call.awaitRelayOnly(ctx)
+	if err != nil {
+		return invitation.ICEConfiguration{}, err
+	}
 	servers, err := queryUntilAvailable[wire.ICE](ctx, call.c, wire.ICEQuery{})
 	if errors.Is(err, errors.ErrUnsupported) {
 		err = nil
 	}
+	servers.RelayOnly = servers.RelayOnly || relayOnly
 	return invitation.ICEConfiguration(servers), err
+}
+
+// awaitRelayOnly waits until the node has described the call, and reports whether the call must use the relay.
+func (call *Call) awaitRelayOnly(ctx context.Context) (bool, error) {
+	call.c.mu.Lock()
+	defer call.c.unlockAndFlush()
+	described := func(b *branch) bool { return !b.id().IsZero() && !b.inv.expected() }
+	err := call.wait(ctx, func() bool { return call.ended || slices.ContainsFunc(call.branches, described) })
+	return slices.ContainsFunc(call.branches, func(b *branch) bool { return b.inv.relayOnly }), err
 }

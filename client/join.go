@@ -120,6 +120,7 @@ func (b *branch) seated() {
 	p := b.call.phone()
 	o, _ := b.leg.JoinResult()
 	b.inv.peerProfile, b.inv.video, b.inv.channelID = o.PeerProfile.OrNil(), o.Video, o.ChannelID
+	b.inv.relayOnly = o.RelayOnly
 	p.calls = append(p.calls, b.call)
 }
 

@@ -28,6 +28,7 @@ type LocalInvitation struct {
 
 	profile         *invitation.Profile // see SetProfile
 	adds            *protocol.Addition  // nil: it does not lead into a group call
+	address         *protocol.Address   // from the node's rejection of the last Send; see redirect.go
 	onCalleeOffline func(offline bool)
 }
 
@@ -190,9 +191,11 @@ func (l *LocalInvitation) newSend() protocol.Call {
 	call := protocol.Call{
 		Request: protocol.Send, Key: l.key, Callee: l.peer, Content: l.content, ChannelID: l.channelID, Timers: l.limits(),
 		Important: l.important, Video: l.video, Profile: l.profile.OrZero(), Adds: l.adds,
+		FollowsAddress: l.branch != nil && l.group == nil,
 	}
 	if l.group != nil {
 		call.Group, call.Conference = l.group.name, l.group.open && l.adds == nil
+		call.Grant = l.group.grant
 	}
 	return call
 }

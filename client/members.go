@@ -121,6 +121,9 @@ func (call *Call) members() (all []invitation.Member) {
 	if id, _ := leg.Group(); !id.IsZero() {
 		return leg.Members()
 	}
+	if call.showsAddress() {
+		return call.addressAsMember()
+	}
 	add := func(inv *common, state invitation.MemberState) {
 		_, hold := leg.Hold()
 		_, inputs := leg.Inputs()

@@ -94,6 +94,7 @@ func (c *Client) receiveNotice(n *protocol.Notice) {
 // applyNotice steps inv's machine, and updates what depends on its state.
 func (c *Client) applyNotice(inv *common, n *protocol.Notice) {
 	inv.awaitsNotice = false
+	inv.relayOnly = inv.relayOnly || n.RelayOnly
 	if n.PeerProfile != (invitation.Profile{}) && n.PeerProfile != inv.peerProfile.OrZero() {
 		inv.peerProfile = new(n.PeerProfile)
 	}
@@ -272,6 +273,7 @@ func (c *Client) receiveSendAnswer(p *pending, a *protocol.Answer) {
 	}
 	awaited := p.waiters != nil
 	if code != invitation.OK {
+		inv.local.noteAddress(a.Address, awaited)
 		c.applyOutput(inv, inv.machine().Rejected(code))
 		c.dropUnsent(inv)
 	}

@@ -28,7 +28,7 @@ type RemoteInvitation struct {
 func newRemote(c *Client, n *protocol.Notice) *RemoteInvitation {
 	r := &RemoteInvitation{common: common{
 		c: c, side: invitation.Callee, peer: n.Peer, content: n.Content, channelID: n.ChannelID,
-		peerProfile: n.PeerProfile.OrNil(), video: n.Video,
+		peerProfile: n.PeerProfile.OrNil(), video: n.Video, relayOnly: n.RelayOnly,
 	}, neverMerges: n.Separate, interrupts: n.Interrupts, roster: n.Roster}
 	r.remote = r
 	return r

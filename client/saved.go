@@ -25,6 +25,7 @@ type Saved struct {
 	Profile            invitation.Profile
 
 	addition *protocol.Addition // only for an invitation that the node's API has sent into a group call
+	grant    string             // only for a group that the node's API has called for an address
 }
 
 // SavedInvitation is the state of one invitation of a [Saved] call.
@@ -70,7 +71,7 @@ func (g *GroupInvitation) Save() Saved {
 	defer g.c.mu.Unlock()
 	s := Saved{
 		Stamp: g.c.stamp, Key: g.name, Content: g.content, ChannelID: g.channelID, Timers: g.timers, Open: g.open,
-		Video: g.video, Profile: g.profile.OrZero(),
+		Video: g.video, Profile: g.profile.OrZero(), grant: g.grant,
 	}
 	for _, l := range g.members {
 		s.add(l)
@@ -127,7 +128,7 @@ func (c *Client) RestoreGroup(s *Saved) (*GroupInvitation, error) {
 	}
 	g := c.NewGroupInvitation()
 	g.name, g.content, g.channelID, g.timers, g.open, g.sent = s.Key, s.Content, s.ChannelID, s.Timers, s.Open, true
-	g.keySet, g.video, g.profile = true, s.Video, s.Profile.OrNil()
+	g.keySet, g.video, g.profile, g.grant = true, s.Video, s.Profile.OrNil(), s.grant
 	for i := range s.Invitations {
 		saved := &s.Invitations[i]
 		l := g.invite(saved.Callee)

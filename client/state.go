@@ -57,6 +57,7 @@ type common struct {
 	offlineQueued   bool                // a calleeOffline event is queued
 	offlineReported bool                // the value of the last calleeOffline event
 	video           bool
+	relayOnly       bool // the media must go through TURN
 }
 
 func (inv *common) machine() machine {

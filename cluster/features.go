@@ -49,6 +49,8 @@ const (
 	FeatureSerials
 	// FeatureEndCalls says that the member stops sends and invitations for the API's EndCalls.
 	FeatureEndCalls
+	// FeatureDirections says that the member keeps the address, the names and the demand for the relay of a call.
+	FeatureDirections
 
 	endOfFeatures
 )

@@ -106,7 +106,7 @@ func (s *Servers) Fetch(ctx context.Context, user invitation.User) (invitation.I
 		servers, left := hook.servers(ctx, user, s.config.TTL)
 		c.Servers, c.TTL = appendServers(c.Servers, servers), min(c.TTL, max(left, fallbackTTL))
 	}
-	if c.RelayOnly && !slices.ContainsFunc(c.Servers, isTURN) {
+	if c.RelayOnly && !c.HasTURN() {
 		return invitation.ICEConfiguration{}, ErrNoTURN
 	}
 	return c, nil

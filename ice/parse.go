@@ -123,7 +123,7 @@ func (s listedServer) check() (invitation.ICEServer, error) {
 			return server, fmt.Errorf("URL %d: %s", i+1, wantURL)
 		}
 	}
-	if !isTURN(server) {
+	if !server.IsTURN() {
 		return server, nil
 	}
 	if s.Username == "" || s.Credential == "" || max(len(s.Username), len(s.Credential)) > maxCredential {

@@ -5,11 +5,8 @@ import (
 	"fmt"
 	"net/netip"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // urlPattern matches the URLs of RFC 7064 and RFC 7065. Its groups are the scheme, an IPv6 address, the port and the
@@ -18,10 +15,6 @@ var urlPattern = regexp.MustCompile(
 	`^(stuns?|turns?):(?:[\w.-]{1,253}|\[([[:xdigit:]:.]+)\])(?::(\d+))?(?:\?transport=(udp|tcp))?$`)
 
 const wantURL = "want stun:HOST, turn:HOST or turns:HOST, without //, and optionally with :PORT and ?transport=tcp"
-
-func isTURN(server invitation.ICEServer) bool {
-	return slices.ContainsFunc(server.URLs, func(url string) bool { return strings.HasPrefix(url, "turn") })
-}
 
 // checkURL reports whether a URL names a TURN server. It is strict, because a browser rejects all servers if one URL is
 // malformed.

@@ -34,6 +34,7 @@ type OngoingCall struct {
 	Roster      *Roster       // of a group call, without the members who have left
 
 	Hold, Muted, CameraOff bool // as in the last Leg of this user
+	RelayOnly              bool // see [Decision.RelayOnly]
 }
 
 // CallEndReason is why a call has ended.

@@ -2,6 +2,7 @@ package invitation
 
 import (
 	"iter"
+	"slices"
 	"time"
 )
 
@@ -21,7 +22,8 @@ const (
 	PurposeTransfer Purpose = "transfer" // Caller hands a call over to Callee
 	PurposeReturn   Purpose = "return"   // nobody has taken Callee's transfer of Caller, so Callee rings again
 	// PurposeMeet asks only whether the two users may be in one call. Neither has invited the other. The node asks it in
-	// both orders, so a rule that has a direction, such as "patients may not ring doctors", should allow it.
+	// both orders, so a rule that has a direction, such as "patients may not ring doctors", should allow it. It is
+	// also asked about the caller of an [Address] and each user who would ring, in that order.
 	PurposeMeet     Purpose = "meet"
 	PurposePresence Purpose = "presence" // Caller would see whether Callee is online
 	PurposeMessage  Purpose = "message"  // Caller writes a text to Callee, without a call
@@ -102,6 +104,22 @@ type Places struct {
 	Max int
 }
 
+// MaxRing is the largest number of users who ring for an [Address].
+const MaxRing = 128
+
+// Address says who rings when a caller dials a name such as "support", or a user who is away.
+type Address struct {
+	// Ring has the users who ring together, of whom the first to accept takes the call. The node asks about the caller and
+	// each of them with [PurposeMeet], and leaves out a user who is refused. The call is refused if nobody is left.
+	Ring []User
+}
+
+// Valid reports whether Ring has at most [MaxRing] users, whose ids are all valid. A call with an invalid address is
+// refused, and logged as a mistake.
+func (a *Address) Valid() bool {
+	return len(a.Ring) <= MaxRing && !slices.ContainsFunc(a.Ring, func(u User) bool { return !u.Valid() })
+}
+
 // Decision is the answer to a [Question].
 type Decision struct {
 	Allow bool
@@ -117,6 +135,15 @@ type Decision struct {
 	// questions, in events and in the history. No device can read it. A call that already has a tag keeps it. A tag that is
 	// not [ValidText] of at most [MaxTag] bytes is logged as a mistake, and the call is refused.
 	Tag string
+	// Address, if set, says that Callee is an address, and who rings for it. It applies to a call to one callee. Any other
+	// call, add or transfer with this answer is refused with the cause [IsAddress]. Other questions ignore it.
+	Address *Address
+	// CallerProfile and CalleeProfile each replace a user's name and picture in this call, unless they are the zero value.
+	// A user keeps the first profile until the end of the call, so an add or a transfer needs only CalleeProfile.
+	CallerProfile, CalleeProfile Profile
+	// RelayOnly makes the apps send the media of this call through TURN, so that no user learns another's IP address. The
+	// call is refused with the cause [NoRelay] if the node has no TURN server. Users who are added later obey it, too.
+	RelayOnly bool
 	// MaxAge is how long the node may reuse the answer to a question with PurposePresence; 0: not at all. It applies also
 	// if the hook returns a [*Refusal]. The node caches no other answers.
 	MaxAge time.Duration

@@ -30,6 +30,8 @@ type Login struct {
 	Leaving bool
 	// Groups is set if the app can be in a call with more than two users.
 	Groups bool
+	// ObeysRelayOnly is set if the app can take part in a call with [Decision.RelayOnly].
+	ObeysRelayOnly bool
 	// Limits are the user's own limits, or nil. The gateway sets them.
 	Limits *Limits
 	// Session is the user's session on the platform, or "". The gateway sets it.

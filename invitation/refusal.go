@@ -107,6 +107,15 @@ const (
 	NobodyToTransfer  Cause = "NOBODY_TO_TRANSFER"
 )
 
+// The causes for which a call cannot go the way that may-invite has directed.
+const (
+	IsAddress        Cause = "ADDRESS"
+	NobodyToRing     Cause = "NOBODY_TO_RING"
+	GrantInvalid     Cause = "GRANT_INVALID"
+	NoRelay          Cause = "NO_RELAY"
+	RelayUnsupported Cause = "RELAY_UNSUPPORTED"
+)
+
 // The causes of rejected logins and requests.
 const (
 	NodeBusy       Cause = "NODE_BUSY"
@@ -280,6 +289,26 @@ var Causes = []CauseRow{
 	{
 		PlacesTaken, "FORBIDDEN", "the deployment allows only a number of such calls at a time, and has reached it",
 		"call again when another call has ended",
+	},
+	{
+		IsAddress, "FORBIDDEN", "the callee is an address, which only a call to that one callee can reach, with an SDK " +
+			"that knows addresses", "make a call to the address alone, or upgrade the SDK",
+	},
+	{
+		NobodyToRing, "FORBIDDEN", "the callee is an address, and the back end has named nobody whom the caller may meet",
+		"call again later",
+	},
+	{
+		GrantInvalid, "FORBIDDEN", "the permission to call a user for an address has expired, or belongs to another call",
+		"call the address again",
+	},
+	{
+		NoRelay, "FORBIDDEN", "the call must use the relay, and the node has no TURN server",
+		"start the nodes with a relay, or with a TURN server in `--ice-servers`",
+	},
+	{
+		RelayUnsupported, "FORBIDDEN", "the call must use the relay, and the SDK of an app cannot be told so for one call",
+		"upgrade the SDK",
 	},
 	{NodeBusy, "OVERLOADED or UNAVAILABLE", "the node is overloaded", "retry after the given time"},
 	{HookUndecided, "UNAVAILABLE", "the deployment's check of who may invite whom failed", "retry after the given time"},

@@ -61,7 +61,7 @@ type Room struct {
 // CallError returns the error of a request to add a user or to join a call that has failed with this cause.
 func (c Cause) CallError() CallError {
 	switch c {
-	case NotJoinable, GroupsUnsupported, MemberRemoved, MemberBusy, NotRinging, NobodyToTransfer:
+	case NotJoinable, GroupsUnsupported, MemberRemoved, MemberBusy, NotRinging, NobodyToTransfer, RelayUnsupported:
 		return Forbidden
 	case SendRate, CallFull:
 		return LimitExceeded

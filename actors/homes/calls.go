@@ -92,6 +92,14 @@ func (h *Host) Talking() (callers, callees int) {
 	return int(h.talking.callers.Load()), int(h.talking.callees.Load())
 }
 
+// TicketKeys returns the current keys in [CallOptions.Config].
+func (h *Host) TicketKeys() ticket.Keys {
+	if config := h.rekeyed.Load(); config != nil {
+		return *config.Keys
+	}
+	return *h.options.Calls.Config.Keys
+}
+
 // SetTicketKeys replaces the keys in [CallOptions.Config]. There must be at least one.
 func (h *Host) SetTicketKeys(keys [][]byte) {
 	if o := h.options.Calls; o != nil {

@@ -93,6 +93,9 @@ type Config struct {
 	// Decide replaces MayInvite, and all that is said about MayInvite applies to it. It also learns what the question
 	// is about, and can give a call a time limit.
 	Decide func(context.Context, invitation.Question) (invitation.Decision, error)
+	// Directions lets the answers of Decide name an address's users, set names, and demand the relay. Without it such an
+	// answer refuses the call.
+	Directions Directions
 	// MaySee, if set, replaces MayInvite and Decide for presence queries. It returns which of up to 256 other users the
 	// user may see, in one call. Apply the same rule as for a call. It may block until ctx is done. After an error the
 	// presence of these users is unknown.

@@ -262,6 +262,6 @@ func (c *conn) callSay(up protocol.Up) error {
 // answer answers a request without involving the backend.
 func (c *conn) answer(call *protocol.Call, a protocol.Answer) {
 	a.Request, a.RequestID = call.Request, call.RequestID
-	c.g.noteRejected(c.user, c.device, call, a.Error, a.Refusal)
+	c.g.noteAnswer(c.user, c.device, call, &a)
 	c.send(wire.ServerFrame{Down: protocol.Down{Answer: &a}, Time: c.g.config.WallClock()})
 }

@@ -19,3 +19,14 @@ func (g *Gateway) ice(ctx context.Context, user invitation.User) wire.Reply {
 	}
 	return wire.Reply{Body: wire.ICE(servers)}
 }
+
+// hasRelay reports whether a user's devices would get a TURN server now.
+func (g *Gateway) hasRelay(user invitation.User) bool {
+	if !g.hasICE() {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), iceTimeout)
+	defer cancel()
+	servers, _ := g.ice(ctx, user).Body.(wire.ICE)
+	return invitation.ICEConfiguration(servers).HasTURN()
+}

@@ -210,6 +210,7 @@ func (l *Local) check(up *protocol.Up) protocol.Answer {
 	permitted := l.device == invitation.Agent && call.Continues()
 	if permitted {
 		l.g.prepareAdd(l.user, l.device, up)
+		up.Call = l.g.directedAgain(l.user, up.Call)
 		return l.g.checkEnded(l.user, l.device, l.g.config.WallClock(), up)
 	}
 	return l.g.maySend(l.user, l.device, "", up)
@@ -222,7 +223,7 @@ func (l *Local) countCall(rate int) time.Duration {
 
 func (l *Local) answer(call *protocol.Call, a protocol.Answer) {
 	a.Request, a.RequestID = call.Request, call.RequestID
-	l.g.noteRejected(l.user, l.device, call, a.Error, a.Refusal)
+	l.g.noteAnswer(l.user, l.device, call, &a)
 	go l.deliver(protocol.Down{Answer: &a})
 }
 

@@ -53,7 +53,14 @@ func (g *Gateway) askAboutSend(
 	if adds := up.Call.Adds; adds != nil && device == invitation.Agent {
 		q.Session = adds.Session
 	}
-	a, limits := g.mayCall(q)
+	a, limits := g.rule(q, up.Call)
+	if a.Error != invitation.OK {
+		return a
+	}
+	up.Call = ticket.Directed(up.Call, limits.direction)
+	if up.Call.Grant != "" { // Directed has made a copy
+		up.Call.AskedAt = limits.askedAt.UnixMilli()
+	}
 	if limits.Tag != up.Call.Tag {
 		up.Call = ticket.Tagged(up.Call, limits.Tag)
 	}
@@ -120,9 +127,17 @@ func wholeSeconds(limit time.Duration) time.Duration {
 
 // mayInvite asks the hook, and returns the answer for the device; its Error is OK if the request may go on.
 func (g *Gateway) mayInvite(q invitation.Question) (protocol.Answer, invitation.Decision) {
+	return g.ask(q, g.callHook)
+}
+
+// hook is the type of Config.Decide.
+type hook = func(context.Context, invitation.Question) (invitation.Decision, error)
+
+// ask is mayInvite with any hook.
+func (g *Gateway) ask(q invitation.Question, decide hook) (protocol.Answer, invitation.Decision) {
 	ctx, cancel := context.WithTimeout(context.Background(), g.config.HookTimeout)
 	defer cancel()
-	d, why, err := g.askHook(ctx, q)
+	d, why, err := verdictOf(decide(ctx, q))
 	switch {
 	case err != nil:
 		g.stats.hookErrors.Add(1)
@@ -144,11 +159,19 @@ func (g *Gateway) mayInvite(q invitation.Question) (protocol.Answer, invitation.
 func (g *Gateway) askHook(
 	ctx context.Context, q invitation.Question,
 ) (d invitation.Decision, why *invitation.Refusal, err error) {
+	return verdictOf(g.callHook(ctx, q))
+}
+
+func (g *Gateway) callHook(ctx context.Context, q invitation.Question) (d invitation.Decision, err error) {
 	if g.config.Decide != nil {
-		d, err = g.config.Decide(ctx, q)
-	} else {
-		d.Allow, err = g.config.MayInvite(ctx, q.Caller, q.Callee)
+		return g.config.Decide(ctx, q)
 	}
+	d.Allow, err = g.config.MayInvite(ctx, q.Caller, q.Callee)
+	return d, err
+}
+
+// verdictOf converts the results of a hook to the results of askHook.
+func verdictOf(d invitation.Decision, err error) (invitation.Decision, *invitation.Refusal, error) {
 	if refusal, ok := errors.AsType[*invitation.Refusal](err); ok {
 		return invitation.Decision{MaxAge: d.MaxAge}, truncated(refusal), nil
 	}

@@ -5,6 +5,13 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
+// noteAnswer is noteRejected for an answer. A call that goes on with the users of an address was not stopped.
+func (g *Gateway) noteAnswer(user invitation.User, device invitation.Device, call *protocol.Call, a *protocol.Answer) {
+	if a.Address == nil {
+		g.noteRejected(user, device, call, a.Error, a.Refusal)
+	}
+}
+
 // noteRejected calls Config.Rejected if the gateway answers a Send with an error.
 func (g *Gateway) noteRejected(
 	user invitation.User, device invitation.Device, call *protocol.Call, code invitation.CallError,

@@ -40,7 +40,10 @@ func (b backend) Add(
 	if why == "" && prepared != nil {
 		r.CallGroup = []byte(prepared.Seats)
 		adder := facts.Device{User: user, Name: device}
-		r.Picture = n.homes.Profile(ctx, adder).Picture
+		r.Picture = prepared.Alias.OrZero().Picture
+		if prepared.Alias == nil {
+			r.Picture = n.homes.Profile(ctx, adder).Picture
+		}
 		if found, _ := n.homes.Device(ctx, adder); found != nil {
 			r.Session = found.Session
 		}

@@ -48,7 +48,9 @@ func (n *Node) decideCall(c *call.Check, done func(call.Verdict)) {
 		Purpose: c.Purpose, ID: c.ID, ChannelID: c.ChannelID, Video: c.Video, Tag: c.Tag,
 	}
 	n.gateway.DecideCall(q, func(d invitation.Decision) {
-		done(call.Verdict{Permitted: d.Allow, MaxTalk: d.MaxTalk, MaxStay: d.MaxStay, Tag: d.Tag})
+		done(call.Verdict{
+			Permitted: d.Allow, MaxTalk: d.MaxTalk, MaxStay: d.MaxStay, Tag: d.Tag, Direction: protocol.DirectionOf(&d),
+		})
 	})
 }
 

@@ -31,15 +31,20 @@ func hookOf(c *gateway.Config) askback.Hook {
 func (n *Node) withAskBack(c gateway.Config) gateway.Config {
 	if hookOf(&c) != nil {
 		c.MayInvite = nil
-		c.Decide = n.decide
+		c.Decide, c.Directions = n.decide, directions{n}
 	}
 	return c
 }
 
 func (n *Node) decide(ctx context.Context, q invitation.Question) (invitation.Decision, error) {
+	return n.decideWith(ctx, q, n.hooks.Decide)
+}
+
+// decideWith asks a hook, and makes sure that a call which it does not refuse gets an event.
+func (n *Node) decideWith(ctx context.Context, q invitation.Question, hook askback.Hook) (invitation.Decision, error) {
 	refused, tag, done := false, "", n.events.Asking(&q)
 	defer func() { done(refused, tag) }() // the hook may panic after it has reserved something
-	d, err := n.hooks.Decide(ctx, q)
+	d, err := hook(ctx, q)
 	tag = d.Tag
 	if err == nil {
 		refused = !d.Allow

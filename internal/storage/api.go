@@ -68,7 +68,7 @@ func recordMessage(r *sqlstore.Record, user invitation.User) *apipb.HistoryRecor
 			Stage: apipb.Stage_STAGE_ENDED, Outcome: apipb.Outcome(r.Outcome), Reason: clientpb.Reason(r.Reason),
 			LocalState: clientpb.LocalInvitationState(r.Local), LocalError: clientpb.LocalInvitationError(r.LocalCode),
 			SentTimeMs: rpc.TimeMs(r.Sent), EndedTimeMs: rpc.TimeMs(r.Ended), Video: r.Video, Missed: r.Unanswered,
-			Team: r.Team, Tag: r.Tag,
+			Team: r.Team, Tag: r.Tag, Address: string(r.Address),
 			CallerName: r.CallerProfile.Name, CallerPicture: r.CallerProfile.Picture,
 			CalleeName: r.CalleeProfile.Name, CalleePicture: r.CalleeProfile.Picture,
 		},

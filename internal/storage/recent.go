@@ -7,8 +7,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// Recent returns a page of a user's calls for a device. It leaves out the merged halves of crossing calls and the calls
-// without a peer, and returns their ids.
+// Recent returns a page of a user's calls for a device. It leaves out the merged halves of crossing calls, the calls
+// without a peer, and all but one invitation of a call to an address. It returns the ids of these.
 func (s *Storage) Recent(
 	ctx context.Context, user invitation.User, token string,
 ) (page invitation.HistoryPage, hidden []invitation.ID, err error) {
@@ -16,7 +16,8 @@ func (s *Storage) Recent(
 	records, next, err := s.page(ctx, query, token)
 	page.Next = next
 	for _, r := range records {
-		if r.Merged || !ensurePeer(&r) {
+		repeatsCall := r.HasStandIn && r.Caller == user
+		if r.Merged || repeatsCall || !ensurePeer(&r) {
 			hidden = append(hidden, r.ID)
 			continue
 		}
@@ -24,6 +25,9 @@ func (s *Storage) Recent(
 			ID: r.ID, Side: invitation.Caller, Peer: r.Callee, ChannelID: r.ChannelID, Group: r.Group,
 			Accepted: r.Outcome == invitation.Accepted, Reason: r.Reason, Ended: r.Ended,
 			PeerProfile: r.CalleeProfile, Video: r.Video, Members: r.Members,
+		}
+		if r.Address != "" && !c.Accepted {
+			c.Peer = r.Address
 		}
 		if r.Callee == user {
 			c.Side, c.Peer, c.PeerProfile, c.Missed = invitation.Callee, r.Caller, r.CallerProfile, r.Unanswered

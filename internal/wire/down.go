@@ -249,6 +249,7 @@ func answerFrame(m *clientpb.Answer) (ServerFrame, error) {
 		Error:      invitation.CallError(m.GetError()),
 		RetryAfter: duration(m.GetRetryAfterMs()),
 		Refusal:    refusal(m.GetCause(), m.GetMessage()),
+		Address:    parseAddress(m.GetAddress()),
 	}
 	var serverTime time.Time
 	var err error
@@ -297,6 +298,7 @@ func localNotice(m *clientpb.LocalView) (*protocol.Notice, error) {
 		Remaining: duration(m.GetRemainingMs()),
 
 		CalleeOffline: m.GetCalleeOffline(),
+		RelayOnly:     m.GetRelayOnly(),
 		PeerProfile:   invitation.Profile{Name: m.GetCalleeName(), Picture: m.GetCalleePicture()},
 	}, nil
 }
@@ -330,6 +332,7 @@ func remoteNotice(m *clientpb.RemoteView) (*protocol.Notice, error) {
 		Video:       m.GetVideo(),
 		Separate:    m.GetSeparate(),
 		Interrupts:  m.GetInterrupts(),
+		RelayOnly:   m.GetRelayOnly(),
 		Roster:      parseRoster(m.GetRoster()),
 	}, nil
 }

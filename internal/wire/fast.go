@@ -114,7 +114,7 @@ func appendField(buf []byte, field protowire.Number, m fastMessage) (out []byte,
 func sendIsUTF8(m *clientpb.Send) bool {
 	return allUTF8(
 		m.GetKey(), m.GetCallee(), m.GetContent(), m.GetChannelId(), m.GetGroup(), m.GetResumed().GetConfirmedDevice(),
-		m.GetAddTo(),
+		m.GetAddTo(), m.GetGrant(),
 	)
 }
 
@@ -128,6 +128,7 @@ func callMessageIsUTF8(m *clientpb.CallMessage) bool {
 
 func answerIsUTF8(m *clientpb.Answer) bool {
 	return allUTF8(m.GetInvitationId(), m.GetCause(), m.GetMessage()) &&
+		m.GetAddress() == nil && // an address is rare, and is left to the library
 		localIsUTF8(m.GetLocal()) && remoteIsUTF8(m.GetRemote())
 }
 

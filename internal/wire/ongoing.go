@@ -46,7 +46,7 @@ func OngoingCallMessage(c *invitation.OngoingCall) *clientpb.OngoingCall {
 		InvitationId: c.ID.String(), Side: clientpb.Side(c.Side), LegId: c.LegID, Device: string(c.Device),
 		Connected: c.Connected, Peer: string(c.Peer), PeerName: c.PeerProfile.Name, PeerPicture: c.PeerProfile.Picture,
 		Video: c.Video, ChannelId: c.ChannelID, TalkMs: milliseconds(c.Talk), Roster: RosterMessage(c.Roster),
-		Hold: c.Hold, Muted: c.Muted, CameraOff: c.CameraOff,
+		Hold: c.Hold, Muted: c.Muted, CameraOff: c.CameraOff, RelayOnly: c.RelayOnly,
 	}
 }
 
@@ -61,6 +61,6 @@ func ParseOngoingCall(m *clientpb.OngoingCall) (*invitation.OngoingCall, error) 
 		Connected: m.GetConnected(), Peer: invitation.User(m.GetPeer()), Video: m.GetVideo(),
 		PeerProfile: invitation.Profile{Name: m.GetPeerName(), Picture: m.GetPeerPicture()},
 		ChannelID:   m.GetChannelId(), Talk: duration(m.GetTalkMs()), Roster: parseRoster(m.GetRoster()),
-		Hold: m.GetHold(), Muted: m.GetMuted(), CameraOff: m.GetCameraOff(),
+		Hold: m.GetHold(), Muted: m.GetMuted(), CameraOff: m.GetCameraOff(), RelayOnly: m.GetRelayOnly(),
 	}, nil
 }

@@ -72,6 +72,7 @@ func (s *scratch) setAnswer(a *protocol.Answer, now time.Time) {
 	if r := a.Refusal; r != nil {
 		m.Cause, m.Message = string(r.Cause), r.Text()
 	}
+	m.Address = addressMessage(a.Address)
 	if n := a.Notice; n != nil && n.Side == invitation.Caller {
 		s.setLocal(n, now)
 		m.Local = &s.local
@@ -99,6 +100,7 @@ func (s *scratch) setLocal(n *protocol.Notice, now time.Time) {
 	m.ConfirmDevice = string(n.Confirm)
 	m.Verdict = n.Verdict
 	m.CalleeOffline = n.CalleeOffline
+	m.RelayOnly = n.RelayOnly
 	m.Settled = n.Settled
 	m.RemainingMs = milliseconds(n.Remaining)
 	m.ServerTimeMs = unixMilliseconds(now)
@@ -113,6 +115,7 @@ func (s *scratch) setRemote(n *protocol.Notice, now time.Time) {
 	m.Caller = string(n.Peer)
 	m.CallerName, m.CallerPicture = n.PeerProfile.Name, n.PeerProfile.Picture
 	m.Video, m.Separate, m.Interrupts = n.Video, n.Separate, n.Interrupts
+	m.RelayOnly = n.RelayOnly
 	m.Roster = RosterMessage(n.Roster)
 	m.Content = n.Content
 	m.ChannelId = n.ChannelID

@@ -130,6 +130,9 @@ func sendCall(m *clientpb.Send) *protocol.Call {
 		Video:      m.GetVideo(),
 		Conference: m.GetConference(),
 		Adds:       parseAddition(m),
+		Grant:      m.GetGrant(),
+
+		FollowsAddress: m.GetFollowsAddress(),
 	}
 }
 
@@ -178,6 +181,7 @@ func loginFrame(m *clientpb.Login) (ClientFrame, error) {
 			MoreWords:      m.GetMoreWords(),
 			MissedWelcomes: m.GetMissedWelcomes(),
 			Groups:         m.GetGroups(),
+			ObeysRelayOnly: m.GetObeysRelayOnly(),
 			Profile:        invitation.Profile{Name: m.GetName(), Picture: m.GetPicture()},
 		},
 		Token:      m.GetToken(),
@@ -322,6 +326,7 @@ func loginMessage(l *Login) (*clientpb.Login, error) {
 		MoreWords:      l.MoreWords,
 		MissedWelcomes: l.MissedWelcomes,
 		Groups:         l.Groups,
+		ObeysRelayOnly: l.ObeysRelayOnly,
 		Name:           l.Profile.Name,
 		Picture:        l.Profile.Picture,
 	}
@@ -352,8 +357,11 @@ func setCall(m *clientpb.ClientFrame, c *protocol.Call) error {
 			Resumed:    resumedMessage(c.Resumed),
 			Video:      c.Video,
 			Conference: c.Conference,
+			Grant:      c.Grant,
 			AddTo:      addTo(c.Adds),
 			Open:       c.Adds != nil && c.Adds.Open,
+
+			FollowsAddress: c.FollowsAddress,
 		}}
 	case protocol.Cancel:
 		m.Frame = &clientpb.ClientFrame_Cancel{Cancel: &clientpb.Cancel{

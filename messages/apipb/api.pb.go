@@ -426,7 +426,9 @@ type Invitation struct {
 	// invitation.
 	CallId string `protobuf:"bytes,30,opt,name=call_id,json=callId,proto3" json:"call_id,omitempty"`
 	// The tag that may-invite or the request to the API has given the call.
-	Tag           string `protobuf:"bytes,31,opt,name=tag,proto3" json:"tag,omitempty"`
+	Tag string `protobuf:"bytes,31,opt,name=tag,proto3" json:"tag,omitempty"`
+	// What the caller has dialed, if the callee rings for an address.
+	Address       string `protobuf:"bytes,32,opt,name=address,proto3" json:"address,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -674,6 +676,13 @@ func (x *Invitation) GetCallId() string {
 func (x *Invitation) GetTag() string {
 	if x != nil {
 		return x.Tag
+	}
+	return ""
+}
+
+func (x *Invitation) GetAddress() string {
+	if x != nil {
+		return x.Address
 	}
 	return ""
 }
@@ -961,8 +970,10 @@ func (x *SendInvitationRequest) GetTag() string {
 
 // SendInvitationResponse has the invitation in its current state.
 type SendInvitationResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Invitation    *Invitation            `protobuf:"bytes,1,opt,name=invitation,proto3" json:"invitation,omitempty"`
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Invitation *Invitation            `protobuf:"bytes,1,opt,name=invitation,proto3" json:"invitation,omitempty"`
+	// Present instead of invitation if the callee is an address: the call to its users. GroupService takes its key.
+	Group         *Group `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1000,6 +1011,13 @@ func (*SendInvitationResponse) Descriptor() ([]byte, []int) {
 func (x *SendInvitationResponse) GetInvitation() *Invitation {
 	if x != nil {
 		return x.Invitation
+	}
+	return nil
+}
+
+func (x *SendInvitationResponse) GetGroup() *Group {
+	if x != nil {
+		return x.Group
 	}
 	return nil
 }
@@ -6510,7 +6528,7 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x04code\x18\x01 \x01(\x0e2+.ringfleet.client.v1.InvitationApiCallErrorR\x04code\x12\x1c\n" +
 	"\tretryable\x18\x02 \x01(\bR\tretryable\x12$\n" +
 	"\x0eretry_after_ms\x18\x03 \x01(\rR\fretryAfterMs\x12\x14\n" +
-	"\x05cause\x18\x04 \x01(\tR\x05cause\"\xcd\b\n" +
+	"\x05cause\x18\x04 \x01(\tR\x05cause\"\xe7\b\n" +
 	"\n" +
 	"Invitation\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
@@ -6551,7 +6569,8 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x04team\x18\x1c \x01(\bR\x04team\x129\n" +
 	"\amembers\x18\x1d \x03(\v2\x1f.ringfleet.client.v1.CallMemberR\amembers\x12\x17\n" +
 	"\acall_id\x18\x1e \x01(\tR\x06callId\x12\x10\n" +
-	"\x03tag\x18\x1f \x01(\tR\x03tag\"}\n" +
+	"\x03tag\x18\x1f \x01(\tR\x03tag\x12\x18\n" +
+	"\aaddress\x18  \x01(\tR\aaddress\"}\n" +
 	"\x0eUserInvitation\x12-\n" +
 	"\x04side\x18\x01 \x01(\x0e2\x19.ringfleet.client.v1.SideR\x04side\x12<\n" +
 	"\n" +
@@ -6577,11 +6596,12 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x0ecaller_picture\x18\n" +
 	" \x01(\tR\rcallerPicture\x12\x14\n" +
 	"\x05video\x18\v \x01(\bR\x05video\x12\x10\n" +
-	"\x03tag\x18\f \x01(\tR\x03tagJ\x04\b\a\x10\bR\x10end_other_device\"V\n" +
+	"\x03tag\x18\f \x01(\tR\x03tagJ\x04\b\a\x10\bR\x10end_other_device\"\x85\x01\n" +
 	"\x16SendInvitationResponse\x12<\n" +
 	"\n" +
 	"invitation\x18\x01 \x01(\v2\x1c.ringfleet.api.v1.InvitationR\n" +
-	"invitation\"]\n" +
+	"invitation\x12-\n" +
+	"\x05group\x18\x02 \x01(\v2\x17.ringfleet.api.v1.GroupR\x05group\"]\n" +
 	"\x17CancelInvitationRequest\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12\x1d\n" +
 	"\n" +
@@ -7222,148 +7242,149 @@ var file_ringfleet_api_v1_api_proto_depIdxs = []int32{
 	5,   // 9: ringfleet.api.v1.GetInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
 	99,  // 10: ringfleet.api.v1.SendInvitationRequest.timers:type_name -> ringfleet.client.v1.Timers
 	5,   // 11: ringfleet.api.v1.SendInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
-	5,   // 12: ringfleet.api.v1.CancelInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
-	5,   // 13: ringfleet.api.v1.AcceptInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
-	5,   // 14: ringfleet.api.v1.RefuseInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
-	94,  // 15: ringfleet.api.v1.Group.local_state:type_name -> ringfleet.client.v1.LocalInvitationState
-	5,   // 16: ringfleet.api.v1.Group.invitations:type_name -> ringfleet.api.v1.Invitation
-	93,  // 17: ringfleet.api.v1.NotCalled.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	99,  // 18: ringfleet.api.v1.SendGroupRequest.timers:type_name -> ringfleet.client.v1.Timers
-	17,  // 19: ringfleet.api.v1.SendGroupResponse.group:type_name -> ringfleet.api.v1.Group
-	18,  // 20: ringfleet.api.v1.SendGroupResponse.not_called:type_name -> ringfleet.api.v1.NotCalled
-	17,  // 21: ringfleet.api.v1.GetGroupResponse.group:type_name -> ringfleet.api.v1.Group
-	17,  // 22: ringfleet.api.v1.ChangeGroupResponse.group:type_name -> ringfleet.api.v1.Group
-	18,  // 23: ringfleet.api.v1.ChangeGroupResponse.not_called:type_name -> ringfleet.api.v1.NotCalled
-	17,  // 24: ringfleet.api.v1.CancelGroupResponse.group:type_name -> ringfleet.api.v1.Group
-	98,  // 25: ringfleet.api.v1.Call.side:type_name -> ringfleet.client.v1.Side
-	100, // 26: ringfleet.api.v1.Call.media:type_name -> ringfleet.client.v1.Media
-	100, // 27: ringfleet.api.v1.Call.peer_media:type_name -> ringfleet.client.v1.Media
-	101, // 28: ringfleet.api.v1.Call.ongoing:type_name -> ringfleet.client.v1.OngoingCall
-	102, // 29: ringfleet.api.v1.Call.roster:type_name -> ringfleet.client.v1.Roster
-	103, // 30: ringfleet.api.v1.Call.quality:type_name -> ringfleet.client.v1.Quality
-	103, // 31: ringfleet.api.v1.Call.peer_quality:type_name -> ringfleet.client.v1.Quality
-	104, // 32: ringfleet.api.v1.Call.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
-	104, // 33: ringfleet.api.v1.Call.peer_microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
-	27,  // 34: ringfleet.api.v1.ListUserCallsResponse.calls:type_name -> ringfleet.api.v1.Call
-	101, // 35: ringfleet.api.v1.ListUserCallsResponse.joinable:type_name -> ringfleet.client.v1.OngoingCall
-	27,  // 36: ringfleet.api.v1.HangUpResponse.calls:type_name -> ringfleet.api.v1.Call
-	27,  // 37: ringfleet.api.v1.EndCallsResponse.calls:type_name -> ringfleet.api.v1.Call
-	27,  // 38: ringfleet.api.v1.SetCallLimitResponse.call:type_name -> ringfleet.api.v1.Call
-	38,  // 39: ringfleet.api.v1.ListMembersResponse.members:type_name -> ringfleet.api.v1.MemberStatus
-	105, // 40: ringfleet.api.v1.MemberStatus.state:type_name -> ringfleet.client.v1.MemberState
-	104, // 41: ringfleet.api.v1.MemberStatus.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
-	99,  // 42: ringfleet.api.v1.AddMemberRequest.timers:type_name -> ringfleet.client.v1.Timers
-	5,   // 43: ringfleet.api.v1.AddMemberResponse.invitation:type_name -> ringfleet.api.v1.Invitation
-	43,  // 44: ringfleet.api.v1.PutRegistrationResponse.registration:type_name -> ringfleet.api.v1.Registration
-	43,  // 45: ringfleet.api.v1.ListRegistrationsResponse.registrations:type_name -> ringfleet.api.v1.Registration
-	54,  // 46: ringfleet.api.v1.TestPushResponse.pushes:type_name -> ringfleet.api.v1.PushRecord
-	54,  // 47: ringfleet.api.v1.ListPushesResponse.pushes:type_name -> ringfleet.api.v1.PushRecord
-	2,   // 48: ringfleet.api.v1.PushRecord.result:type_name -> ringfleet.api.v1.PushResult
-	63,  // 49: ringfleet.api.v1.ExplainResponse.user:type_name -> ringfleet.api.v1.User
-	43,  // 50: ringfleet.api.v1.ExplainResponse.registrations:type_name -> ringfleet.api.v1.Registration
-	59,  // 51: ringfleet.api.v1.ExplainResponse.calls:type_name -> ringfleet.api.v1.CallReport
-	59,  // 52: ringfleet.api.v1.ExplainResponse.outgoing_calls:type_name -> ringfleet.api.v1.CallReport
-	59,  // 53: ringfleet.api.v1.ExplainResponse.failed_outgoing_calls:type_name -> ringfleet.api.v1.CallReport
-	59,  // 54: ringfleet.api.v1.ExplainResponse.stopped_calls:type_name -> ringfleet.api.v1.CallReport
-	59,  // 55: ringfleet.api.v1.ExplainResponse.stopped_outgoing_calls:type_name -> ringfleet.api.v1.CallReport
-	5,   // 56: ringfleet.api.v1.CallReport.invitation:type_name -> ringfleet.api.v1.Invitation
-	60,  // 57: ringfleet.api.v1.CallReport.steps:type_name -> ringfleet.api.v1.CallStep
-	63,  // 58: ringfleet.api.v1.GetUserResponse.user:type_name -> ringfleet.api.v1.User
-	65,  // 59: ringfleet.api.v1.User.devices:type_name -> ringfleet.api.v1.Device
-	64,  // 60: ringfleet.api.v1.User.do_not_disturb:type_name -> ringfleet.api.v1.BusyState
-	64,  // 61: ringfleet.api.v1.User.busy_devices:type_name -> ringfleet.api.v1.BusyState
-	6,   // 62: ringfleet.api.v1.ListUserInvitationsResponse.invitations:type_name -> ringfleet.api.v1.UserInvitation
-	6,   // 63: ringfleet.api.v1.ListUserOutcomesResponse.outcomes:type_name -> ringfleet.api.v1.UserInvitation
-	71,  // 64: ringfleet.api.v1.EndSessionRequest.session:type_name -> ringfleet.api.v1.UserSession
-	98,  // 65: ringfleet.api.v1.ListHistoryRequest.side:type_name -> ringfleet.client.v1.Side
-	77,  // 66: ringfleet.api.v1.ListHistoryResponse.records:type_name -> ringfleet.api.v1.HistoryRecord
-	98,  // 67: ringfleet.api.v1.HistoryRecord.side:type_name -> ringfleet.client.v1.Side
-	5,   // 68: ringfleet.api.v1.HistoryRecord.invitation:type_name -> ringfleet.api.v1.Invitation
-	78,  // 69: ringfleet.api.v1.HistoryRecord.call:type_name -> ringfleet.api.v1.EndedCall
-	103, // 70: ringfleet.api.v1.HistoryRecord.caller_quality:type_name -> ringfleet.client.v1.Quality
-	103, // 71: ringfleet.api.v1.HistoryRecord.callee_quality:type_name -> ringfleet.client.v1.Quality
-	97,  // 72: ringfleet.api.v1.HistoryRecord.members:type_name -> ringfleet.client.v1.CallMember
-	106, // 73: ringfleet.api.v1.EndedCall.reason:type_name -> ringfleet.client.v1.CallEndReason
-	98,  // 74: ringfleet.api.v1.EndedCall.ended_by:type_name -> ringfleet.client.v1.Side
-	85,  // 75: ringfleet.api.v1.GetClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
-	85,  // 76: ringfleet.api.v1.WatchClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
-	86,  // 77: ringfleet.api.v1.Cluster.members:type_name -> ringfleet.api.v1.Member
-	3,   // 78: ringfleet.api.v1.Member.lifecycle:type_name -> ringfleet.api.v1.Lifecycle
-	89,  // 79: ringfleet.api.v1.GetNodeResponse.node:type_name -> ringfleet.api.v1.Node
-	92,  // 80: ringfleet.api.v1.Node.invitations:type_name -> ringfleet.api.v1.Node.InvitationsEntry
-	7,   // 81: ringfleet.api.v1.InvitationService.GetInvitation:input_type -> ringfleet.api.v1.GetInvitationRequest
-	9,   // 82: ringfleet.api.v1.InvitationService.SendInvitation:input_type -> ringfleet.api.v1.SendInvitationRequest
-	11,  // 83: ringfleet.api.v1.InvitationService.CancelInvitation:input_type -> ringfleet.api.v1.CancelInvitationRequest
-	13,  // 84: ringfleet.api.v1.AnswerService.AcceptInvitation:input_type -> ringfleet.api.v1.AcceptInvitationRequest
-	15,  // 85: ringfleet.api.v1.AnswerService.RefuseInvitation:input_type -> ringfleet.api.v1.RefuseInvitationRequest
-	19,  // 86: ringfleet.api.v1.GroupService.SendGroup:input_type -> ringfleet.api.v1.SendGroupRequest
-	21,  // 87: ringfleet.api.v1.GroupService.GetGroup:input_type -> ringfleet.api.v1.GetGroupRequest
-	23,  // 88: ringfleet.api.v1.GroupService.ChangeGroup:input_type -> ringfleet.api.v1.ChangeGroupRequest
-	25,  // 89: ringfleet.api.v1.GroupService.CancelGroup:input_type -> ringfleet.api.v1.CancelGroupRequest
-	28,  // 90: ringfleet.api.v1.CallService.ListUserCalls:input_type -> ringfleet.api.v1.ListUserCallsRequest
-	30,  // 91: ringfleet.api.v1.CallService.HangUp:input_type -> ringfleet.api.v1.HangUpRequest
-	32,  // 92: ringfleet.api.v1.CallService.EndCalls:input_type -> ringfleet.api.v1.EndCallsRequest
-	34,  // 93: ringfleet.api.v1.CallLimitService.SetCallLimit:input_type -> ringfleet.api.v1.SetCallLimitRequest
-	36,  // 94: ringfleet.api.v1.MemberService.ListMembers:input_type -> ringfleet.api.v1.ListMembersRequest
-	39,  // 95: ringfleet.api.v1.MemberService.AddMember:input_type -> ringfleet.api.v1.AddMemberRequest
-	41,  // 96: ringfleet.api.v1.MemberService.RemoveMember:input_type -> ringfleet.api.v1.RemoveMemberRequest
-	44,  // 97: ringfleet.api.v1.PushService.PutRegistration:input_type -> ringfleet.api.v1.PutRegistrationRequest
-	46,  // 98: ringfleet.api.v1.PushService.ListRegistrations:input_type -> ringfleet.api.v1.ListRegistrationsRequest
-	48,  // 99: ringfleet.api.v1.PushService.DeleteRegistrations:input_type -> ringfleet.api.v1.DeleteRegistrationsRequest
-	50,  // 100: ringfleet.api.v1.PushService.TestPush:input_type -> ringfleet.api.v1.TestPushRequest
-	52,  // 101: ringfleet.api.v1.PushService.ListPushes:input_type -> ringfleet.api.v1.ListPushesRequest
-	55,  // 102: ringfleet.api.v1.BusyService.SetUserBusy:input_type -> ringfleet.api.v1.SetUserBusyRequest
-	57,  // 103: ringfleet.api.v1.DiagnosisService.Explain:input_type -> ringfleet.api.v1.ExplainRequest
-	61,  // 104: ringfleet.api.v1.UserService.GetUser:input_type -> ringfleet.api.v1.GetUserRequest
-	66,  // 105: ringfleet.api.v1.UserService.ListUserInvitations:input_type -> ringfleet.api.v1.ListUserInvitationsRequest
-	68,  // 106: ringfleet.api.v1.UserService.ListUserOutcomes:input_type -> ringfleet.api.v1.ListUserOutcomesRequest
-	70,  // 107: ringfleet.api.v1.UserService.EndSession:input_type -> ringfleet.api.v1.EndSessionRequest
-	73,  // 108: ringfleet.api.v1.UserService.EndDevice:input_type -> ringfleet.api.v1.EndDeviceRequest
-	75,  // 109: ringfleet.api.v1.HistoryService.ListHistory:input_type -> ringfleet.api.v1.ListHistoryRequest
-	79,  // 110: ringfleet.api.v1.HistoryService.EraseUser:input_type -> ringfleet.api.v1.EraseUserRequest
-	81,  // 111: ringfleet.api.v1.ClusterService.GetCluster:input_type -> ringfleet.api.v1.GetClusterRequest
-	83,  // 112: ringfleet.api.v1.ClusterService.WatchCluster:input_type -> ringfleet.api.v1.WatchClusterRequest
-	87,  // 113: ringfleet.api.v1.ClusterService.GetNode:input_type -> ringfleet.api.v1.GetNodeRequest
-	90,  // 114: ringfleet.api.v1.ClusterService.DrainNode:input_type -> ringfleet.api.v1.DrainNodeRequest
-	8,   // 115: ringfleet.api.v1.InvitationService.GetInvitation:output_type -> ringfleet.api.v1.GetInvitationResponse
-	10,  // 116: ringfleet.api.v1.InvitationService.SendInvitation:output_type -> ringfleet.api.v1.SendInvitationResponse
-	12,  // 117: ringfleet.api.v1.InvitationService.CancelInvitation:output_type -> ringfleet.api.v1.CancelInvitationResponse
-	14,  // 118: ringfleet.api.v1.AnswerService.AcceptInvitation:output_type -> ringfleet.api.v1.AcceptInvitationResponse
-	16,  // 119: ringfleet.api.v1.AnswerService.RefuseInvitation:output_type -> ringfleet.api.v1.RefuseInvitationResponse
-	20,  // 120: ringfleet.api.v1.GroupService.SendGroup:output_type -> ringfleet.api.v1.SendGroupResponse
-	22,  // 121: ringfleet.api.v1.GroupService.GetGroup:output_type -> ringfleet.api.v1.GetGroupResponse
-	24,  // 122: ringfleet.api.v1.GroupService.ChangeGroup:output_type -> ringfleet.api.v1.ChangeGroupResponse
-	26,  // 123: ringfleet.api.v1.GroupService.CancelGroup:output_type -> ringfleet.api.v1.CancelGroupResponse
-	29,  // 124: ringfleet.api.v1.CallService.ListUserCalls:output_type -> ringfleet.api.v1.ListUserCallsResponse
-	31,  // 125: ringfleet.api.v1.CallService.HangUp:output_type -> ringfleet.api.v1.HangUpResponse
-	33,  // 126: ringfleet.api.v1.CallService.EndCalls:output_type -> ringfleet.api.v1.EndCallsResponse
-	35,  // 127: ringfleet.api.v1.CallLimitService.SetCallLimit:output_type -> ringfleet.api.v1.SetCallLimitResponse
-	37,  // 128: ringfleet.api.v1.MemberService.ListMembers:output_type -> ringfleet.api.v1.ListMembersResponse
-	40,  // 129: ringfleet.api.v1.MemberService.AddMember:output_type -> ringfleet.api.v1.AddMemberResponse
-	42,  // 130: ringfleet.api.v1.MemberService.RemoveMember:output_type -> ringfleet.api.v1.RemoveMemberResponse
-	45,  // 131: ringfleet.api.v1.PushService.PutRegistration:output_type -> ringfleet.api.v1.PutRegistrationResponse
-	47,  // 132: ringfleet.api.v1.PushService.ListRegistrations:output_type -> ringfleet.api.v1.ListRegistrationsResponse
-	49,  // 133: ringfleet.api.v1.PushService.DeleteRegistrations:output_type -> ringfleet.api.v1.DeleteRegistrationsResponse
-	51,  // 134: ringfleet.api.v1.PushService.TestPush:output_type -> ringfleet.api.v1.TestPushResponse
-	53,  // 135: ringfleet.api.v1.PushService.ListPushes:output_type -> ringfleet.api.v1.ListPushesResponse
-	56,  // 136: ringfleet.api.v1.BusyService.SetUserBusy:output_type -> ringfleet.api.v1.SetUserBusyResponse
-	58,  // 137: ringfleet.api.v1.DiagnosisService.Explain:output_type -> ringfleet.api.v1.ExplainResponse
-	62,  // 138: ringfleet.api.v1.UserService.GetUser:output_type -> ringfleet.api.v1.GetUserResponse
-	67,  // 139: ringfleet.api.v1.UserService.ListUserInvitations:output_type -> ringfleet.api.v1.ListUserInvitationsResponse
-	69,  // 140: ringfleet.api.v1.UserService.ListUserOutcomes:output_type -> ringfleet.api.v1.ListUserOutcomesResponse
-	72,  // 141: ringfleet.api.v1.UserService.EndSession:output_type -> ringfleet.api.v1.EndSessionResponse
-	74,  // 142: ringfleet.api.v1.UserService.EndDevice:output_type -> ringfleet.api.v1.EndDeviceResponse
-	76,  // 143: ringfleet.api.v1.HistoryService.ListHistory:output_type -> ringfleet.api.v1.ListHistoryResponse
-	80,  // 144: ringfleet.api.v1.HistoryService.EraseUser:output_type -> ringfleet.api.v1.EraseUserResponse
-	82,  // 145: ringfleet.api.v1.ClusterService.GetCluster:output_type -> ringfleet.api.v1.GetClusterResponse
-	84,  // 146: ringfleet.api.v1.ClusterService.WatchCluster:output_type -> ringfleet.api.v1.WatchClusterResponse
-	88,  // 147: ringfleet.api.v1.ClusterService.GetNode:output_type -> ringfleet.api.v1.GetNodeResponse
-	91,  // 148: ringfleet.api.v1.ClusterService.DrainNode:output_type -> ringfleet.api.v1.DrainNodeResponse
-	115, // [115:149] is the sub-list for method output_type
-	81,  // [81:115] is the sub-list for method input_type
-	81,  // [81:81] is the sub-list for extension type_name
-	81,  // [81:81] is the sub-list for extension extendee
-	0,   // [0:81] is the sub-list for field type_name
+	17,  // 12: ringfleet.api.v1.SendInvitationResponse.group:type_name -> ringfleet.api.v1.Group
+	5,   // 13: ringfleet.api.v1.CancelInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
+	5,   // 14: ringfleet.api.v1.AcceptInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
+	5,   // 15: ringfleet.api.v1.RefuseInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
+	94,  // 16: ringfleet.api.v1.Group.local_state:type_name -> ringfleet.client.v1.LocalInvitationState
+	5,   // 17: ringfleet.api.v1.Group.invitations:type_name -> ringfleet.api.v1.Invitation
+	93,  // 18: ringfleet.api.v1.NotCalled.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	99,  // 19: ringfleet.api.v1.SendGroupRequest.timers:type_name -> ringfleet.client.v1.Timers
+	17,  // 20: ringfleet.api.v1.SendGroupResponse.group:type_name -> ringfleet.api.v1.Group
+	18,  // 21: ringfleet.api.v1.SendGroupResponse.not_called:type_name -> ringfleet.api.v1.NotCalled
+	17,  // 22: ringfleet.api.v1.GetGroupResponse.group:type_name -> ringfleet.api.v1.Group
+	17,  // 23: ringfleet.api.v1.ChangeGroupResponse.group:type_name -> ringfleet.api.v1.Group
+	18,  // 24: ringfleet.api.v1.ChangeGroupResponse.not_called:type_name -> ringfleet.api.v1.NotCalled
+	17,  // 25: ringfleet.api.v1.CancelGroupResponse.group:type_name -> ringfleet.api.v1.Group
+	98,  // 26: ringfleet.api.v1.Call.side:type_name -> ringfleet.client.v1.Side
+	100, // 27: ringfleet.api.v1.Call.media:type_name -> ringfleet.client.v1.Media
+	100, // 28: ringfleet.api.v1.Call.peer_media:type_name -> ringfleet.client.v1.Media
+	101, // 29: ringfleet.api.v1.Call.ongoing:type_name -> ringfleet.client.v1.OngoingCall
+	102, // 30: ringfleet.api.v1.Call.roster:type_name -> ringfleet.client.v1.Roster
+	103, // 31: ringfleet.api.v1.Call.quality:type_name -> ringfleet.client.v1.Quality
+	103, // 32: ringfleet.api.v1.Call.peer_quality:type_name -> ringfleet.client.v1.Quality
+	104, // 33: ringfleet.api.v1.Call.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
+	104, // 34: ringfleet.api.v1.Call.peer_microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
+	27,  // 35: ringfleet.api.v1.ListUserCallsResponse.calls:type_name -> ringfleet.api.v1.Call
+	101, // 36: ringfleet.api.v1.ListUserCallsResponse.joinable:type_name -> ringfleet.client.v1.OngoingCall
+	27,  // 37: ringfleet.api.v1.HangUpResponse.calls:type_name -> ringfleet.api.v1.Call
+	27,  // 38: ringfleet.api.v1.EndCallsResponse.calls:type_name -> ringfleet.api.v1.Call
+	27,  // 39: ringfleet.api.v1.SetCallLimitResponse.call:type_name -> ringfleet.api.v1.Call
+	38,  // 40: ringfleet.api.v1.ListMembersResponse.members:type_name -> ringfleet.api.v1.MemberStatus
+	105, // 41: ringfleet.api.v1.MemberStatus.state:type_name -> ringfleet.client.v1.MemberState
+	104, // 42: ringfleet.api.v1.MemberStatus.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
+	99,  // 43: ringfleet.api.v1.AddMemberRequest.timers:type_name -> ringfleet.client.v1.Timers
+	5,   // 44: ringfleet.api.v1.AddMemberResponse.invitation:type_name -> ringfleet.api.v1.Invitation
+	43,  // 45: ringfleet.api.v1.PutRegistrationResponse.registration:type_name -> ringfleet.api.v1.Registration
+	43,  // 46: ringfleet.api.v1.ListRegistrationsResponse.registrations:type_name -> ringfleet.api.v1.Registration
+	54,  // 47: ringfleet.api.v1.TestPushResponse.pushes:type_name -> ringfleet.api.v1.PushRecord
+	54,  // 48: ringfleet.api.v1.ListPushesResponse.pushes:type_name -> ringfleet.api.v1.PushRecord
+	2,   // 49: ringfleet.api.v1.PushRecord.result:type_name -> ringfleet.api.v1.PushResult
+	63,  // 50: ringfleet.api.v1.ExplainResponse.user:type_name -> ringfleet.api.v1.User
+	43,  // 51: ringfleet.api.v1.ExplainResponse.registrations:type_name -> ringfleet.api.v1.Registration
+	59,  // 52: ringfleet.api.v1.ExplainResponse.calls:type_name -> ringfleet.api.v1.CallReport
+	59,  // 53: ringfleet.api.v1.ExplainResponse.outgoing_calls:type_name -> ringfleet.api.v1.CallReport
+	59,  // 54: ringfleet.api.v1.ExplainResponse.failed_outgoing_calls:type_name -> ringfleet.api.v1.CallReport
+	59,  // 55: ringfleet.api.v1.ExplainResponse.stopped_calls:type_name -> ringfleet.api.v1.CallReport
+	59,  // 56: ringfleet.api.v1.ExplainResponse.stopped_outgoing_calls:type_name -> ringfleet.api.v1.CallReport
+	5,   // 57: ringfleet.api.v1.CallReport.invitation:type_name -> ringfleet.api.v1.Invitation
+	60,  // 58: ringfleet.api.v1.CallReport.steps:type_name -> ringfleet.api.v1.CallStep
+	63,  // 59: ringfleet.api.v1.GetUserResponse.user:type_name -> ringfleet.api.v1.User
+	65,  // 60: ringfleet.api.v1.User.devices:type_name -> ringfleet.api.v1.Device
+	64,  // 61: ringfleet.api.v1.User.do_not_disturb:type_name -> ringfleet.api.v1.BusyState
+	64,  // 62: ringfleet.api.v1.User.busy_devices:type_name -> ringfleet.api.v1.BusyState
+	6,   // 63: ringfleet.api.v1.ListUserInvitationsResponse.invitations:type_name -> ringfleet.api.v1.UserInvitation
+	6,   // 64: ringfleet.api.v1.ListUserOutcomesResponse.outcomes:type_name -> ringfleet.api.v1.UserInvitation
+	71,  // 65: ringfleet.api.v1.EndSessionRequest.session:type_name -> ringfleet.api.v1.UserSession
+	98,  // 66: ringfleet.api.v1.ListHistoryRequest.side:type_name -> ringfleet.client.v1.Side
+	77,  // 67: ringfleet.api.v1.ListHistoryResponse.records:type_name -> ringfleet.api.v1.HistoryRecord
+	98,  // 68: ringfleet.api.v1.HistoryRecord.side:type_name -> ringfleet.client.v1.Side
+	5,   // 69: ringfleet.api.v1.HistoryRecord.invitation:type_name -> ringfleet.api.v1.Invitation
+	78,  // 70: ringfleet.api.v1.HistoryRecord.call:type_name -> ringfleet.api.v1.EndedCall
+	103, // 71: ringfleet.api.v1.HistoryRecord.caller_quality:type_name -> ringfleet.client.v1.Quality
+	103, // 72: ringfleet.api.v1.HistoryRecord.callee_quality:type_name -> ringfleet.client.v1.Quality
+	97,  // 73: ringfleet.api.v1.HistoryRecord.members:type_name -> ringfleet.client.v1.CallMember
+	106, // 74: ringfleet.api.v1.EndedCall.reason:type_name -> ringfleet.client.v1.CallEndReason
+	98,  // 75: ringfleet.api.v1.EndedCall.ended_by:type_name -> ringfleet.client.v1.Side
+	85,  // 76: ringfleet.api.v1.GetClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
+	85,  // 77: ringfleet.api.v1.WatchClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
+	86,  // 78: ringfleet.api.v1.Cluster.members:type_name -> ringfleet.api.v1.Member
+	3,   // 79: ringfleet.api.v1.Member.lifecycle:type_name -> ringfleet.api.v1.Lifecycle
+	89,  // 80: ringfleet.api.v1.GetNodeResponse.node:type_name -> ringfleet.api.v1.Node
+	92,  // 81: ringfleet.api.v1.Node.invitations:type_name -> ringfleet.api.v1.Node.InvitationsEntry
+	7,   // 82: ringfleet.api.v1.InvitationService.GetInvitation:input_type -> ringfleet.api.v1.GetInvitationRequest
+	9,   // 83: ringfleet.api.v1.InvitationService.SendInvitation:input_type -> ringfleet.api.v1.SendInvitationRequest
+	11,  // 84: ringfleet.api.v1.InvitationService.CancelInvitation:input_type -> ringfleet.api.v1.CancelInvitationRequest
+	13,  // 85: ringfleet.api.v1.AnswerService.AcceptInvitation:input_type -> ringfleet.api.v1.AcceptInvitationRequest
+	15,  // 86: ringfleet.api.v1.AnswerService.RefuseInvitation:input_type -> ringfleet.api.v1.RefuseInvitationRequest
+	19,  // 87: ringfleet.api.v1.GroupService.SendGroup:input_type -> ringfleet.api.v1.SendGroupRequest
+	21,  // 88: ringfleet.api.v1.GroupService.GetGroup:input_type -> ringfleet.api.v1.GetGroupRequest
+	23,  // 89: ringfleet.api.v1.GroupService.ChangeGroup:input_type -> ringfleet.api.v1.ChangeGroupRequest
+	25,  // 90: ringfleet.api.v1.GroupService.CancelGroup:input_type -> ringfleet.api.v1.CancelGroupRequest
+	28,  // 91: ringfleet.api.v1.CallService.ListUserCalls:input_type -> ringfleet.api.v1.ListUserCallsRequest
+	30,  // 92: ringfleet.api.v1.CallService.HangUp:input_type -> ringfleet.api.v1.HangUpRequest
+	32,  // 93: ringfleet.api.v1.CallService.EndCalls:input_type -> ringfleet.api.v1.EndCallsRequest
+	34,  // 94: ringfleet.api.v1.CallLimitService.SetCallLimit:input_type -> ringfleet.api.v1.SetCallLimitRequest
+	36,  // 95: ringfleet.api.v1.MemberService.ListMembers:input_type -> ringfleet.api.v1.ListMembersRequest
+	39,  // 96: ringfleet.api.v1.MemberService.AddMember:input_type -> ringfleet.api.v1.AddMemberRequest
+	41,  // 97: ringfleet.api.v1.MemberService.RemoveMember:input_type -> ringfleet.api.v1.RemoveMemberRequest
+	44,  // 98: ringfleet.api.v1.PushService.PutRegistration:input_type -> ringfleet.api.v1.PutRegistrationRequest
+	46,  // 99: ringfleet.api.v1.PushService.ListRegistrations:input_type -> ringfleet.api.v1.ListRegistrationsRequest
+	48,  // 100: ringfleet.api.v1.PushService.DeleteRegistrations:input_type -> ringfleet.api.v1.DeleteRegistrationsRequest
+	50,  // 101: ringfleet.api.v1.PushService.TestPush:input_type -> ringfleet.api.v1.TestPushRequest
+	52,  // 102: ringfleet.api.v1.PushService.ListPushes:input_type -> ringfleet.api.v1.ListPushesRequest
+	55,  // 103: ringfleet.api.v1.BusyService.SetUserBusy:input_type -> ringfleet.api.v1.SetUserBusyRequest
+	57,  // 104: ringfleet.api.v1.DiagnosisService.Explain:input_type -> ringfleet.api.v1.ExplainRequest
+	61,  // 105: ringfleet.api.v1.UserService.GetUser:input_type -> ringfleet.api.v1.GetUserRequest
+	66,  // 106: ringfleet.api.v1.UserService.ListUserInvitations:input_type -> ringfleet.api.v1.ListUserInvitationsRequest
+	68,  // 107: ringfleet.api.v1.UserService.ListUserOutcomes:input_type -> ringfleet.api.v1.ListUserOutcomesRequest
+	70,  // 108: ringfleet.api.v1.UserService.EndSession:input_type -> ringfleet.api.v1.EndSessionRequest
+	73,  // 109: ringfleet.api.v1.UserService.EndDevice:input_type -> ringfleet.api.v1.EndDeviceRequest
+	75,  // 110: ringfleet.api.v1.HistoryService.ListHistory:input_type -> ringfleet.api.v1.ListHistoryRequest
+	79,  // 111: ringfleet.api.v1.HistoryService.EraseUser:input_type -> ringfleet.api.v1.EraseUserRequest
+	81,  // 112: ringfleet.api.v1.ClusterService.GetCluster:input_type -> ringfleet.api.v1.GetClusterRequest
+	83,  // 113: ringfleet.api.v1.ClusterService.WatchCluster:input_type -> ringfleet.api.v1.WatchClusterRequest
+	87,  // 114: ringfleet.api.v1.ClusterService.GetNode:input_type -> ringfleet.api.v1.GetNodeRequest
+	90,  // 115: ringfleet.api.v1.ClusterService.DrainNode:input_type -> ringfleet.api.v1.DrainNodeRequest
+	8,   // 116: ringfleet.api.v1.InvitationService.GetInvitation:output_type -> ringfleet.api.v1.GetInvitationResponse
+	10,  // 117: ringfleet.api.v1.InvitationService.SendInvitation:output_type -> ringfleet.api.v1.SendInvitationResponse
+	12,  // 118: ringfleet.api.v1.InvitationService.CancelInvitation:output_type -> ringfleet.api.v1.CancelInvitationResponse
+	14,  // 119: ringfleet.api.v1.AnswerService.AcceptInvitation:output_type -> ringfleet.api.v1.AcceptInvitationResponse
+	16,  // 120: ringfleet.api.v1.AnswerService.RefuseInvitation:output_type -> ringfleet.api.v1.RefuseInvitationResponse
+	20,  // 121: ringfleet.api.v1.GroupService.SendGroup:output_type -> ringfleet.api.v1.SendGroupResponse
+	22,  // 122: ringfleet.api.v1.GroupService.GetGroup:output_type -> ringfleet.api.v1.GetGroupResponse
+	24,  // 123: ringfleet.api.v1.GroupService.ChangeGroup:output_type -> ringfleet.api.v1.ChangeGroupResponse
+	26,  // 124: ringfleet.api.v1.GroupService.CancelGroup:output_type -> ringfleet.api.v1.CancelGroupResponse
+	29,  // 125: ringfleet.api.v1.CallService.ListUserCalls:output_type -> ringfleet.api.v1.ListUserCallsResponse
+	31,  // 126: ringfleet.api.v1.CallService.HangUp:output_type -> ringfleet.api.v1.HangUpResponse
+	33,  // 127: ringfleet.api.v1.CallService.EndCalls:output_type -> ringfleet.api.v1.EndCallsResponse
+	35,  // 128: ringfleet.api.v1.CallLimitService.SetCallLimit:output_type -> ringfleet.api.v1.SetCallLimitResponse
+	37,  // 129: ringfleet.api.v1.MemberService.ListMembers:output_type -> ringfleet.api.v1.ListMembersResponse
+	40,  // 130: ringfleet.api.v1.MemberService.AddMember:output_type -> ringfleet.api.v1.AddMemberResponse
+	42,  // 131: ringfleet.api.v1.MemberService.RemoveMember:output_type -> ringfleet.api.v1.RemoveMemberResponse
+	45,  // 132: ringfleet.api.v1.PushService.PutRegistration:output_type -> ringfleet.api.v1.PutRegistrationResponse
+	47,  // 133: ringfleet.api.v1.PushService.ListRegistrations:output_type -> ringfleet.api.v1.ListRegistrationsResponse
+	49,  // 134: ringfleet.api.v1.PushService.DeleteRegistrations:output_type -> ringfleet.api.v1.DeleteRegistrationsResponse
+	51,  // 135: ringfleet.api.v1.PushService.TestPush:output_type -> ringfleet.api.v1.TestPushResponse
+	53,  // 136: ringfleet.api.v1.PushService.ListPushes:output_type -> ringfleet.api.v1.ListPushesResponse
+	56,  // 137: ringfleet.api.v1.BusyService.SetUserBusy:output_type -> ringfleet.api.v1.SetUserBusyResponse
+	58,  // 138: ringfleet.api.v1.DiagnosisService.Explain:output_type -> ringfleet.api.v1.ExplainResponse
+	62,  // 139: ringfleet.api.v1.UserService.GetUser:output_type -> ringfleet.api.v1.GetUserResponse
+	67,  // 140: ringfleet.api.v1.UserService.ListUserInvitations:output_type -> ringfleet.api.v1.ListUserInvitationsResponse
+	69,  // 141: ringfleet.api.v1.UserService.ListUserOutcomes:output_type -> ringfleet.api.v1.ListUserOutcomesResponse
+	72,  // 142: ringfleet.api.v1.UserService.EndSession:output_type -> ringfleet.api.v1.EndSessionResponse
+	74,  // 143: ringfleet.api.v1.UserService.EndDevice:output_type -> ringfleet.api.v1.EndDeviceResponse
+	76,  // 144: ringfleet.api.v1.HistoryService.ListHistory:output_type -> ringfleet.api.v1.ListHistoryResponse
+	80,  // 145: ringfleet.api.v1.HistoryService.EraseUser:output_type -> ringfleet.api.v1.EraseUserResponse
+	82,  // 146: ringfleet.api.v1.ClusterService.GetCluster:output_type -> ringfleet.api.v1.GetClusterResponse
+	84,  // 147: ringfleet.api.v1.ClusterService.WatchCluster:output_type -> ringfleet.api.v1.WatchClusterResponse
+	88,  // 148: ringfleet.api.v1.ClusterService.GetNode:output_type -> ringfleet.api.v1.GetNodeResponse
+	91,  // 149: ringfleet.api.v1.ClusterService.DrainNode:output_type -> ringfleet.api.v1.DrainNodeResponse
+	116, // [116:150] is the sub-list for method output_type
+	82,  // [82:116] is the sub-list for method input_type
+	82,  // [82:82] is the sub-list for extension type_name
+	82,  // [82:82] is the sub-list for extension extendee
+	0,   // [0:82] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_api_v1_api_proto_init() }

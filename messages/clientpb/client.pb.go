@@ -1624,9 +1624,12 @@ type Login struct {
 	Name    string `protobuf:"bytes,13,opt,name=name,proto3" json:"name,omitempty"`
 	Picture string `protobuf:"bytes,14,opt,name=picture,proto3" json:"picture,omitempty"`
 	// The app can be in a call with more than two users. All its answered legs must be joinable.
-	Groups        bool `protobuf:"varint,15,opt,name=groups,proto3" json:"groups,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Groups bool `protobuf:"varint,15,opt,name=groups,proto3" json:"groups,omitempty"`
+	// The device sends the media of a call only through TURN if a view of that call has relay_only. Without this field it
+	// takes part in no such call.
+	ObeysRelayOnly bool `protobuf:"varint,16,opt,name=obeys_relay_only,json=obeysRelayOnly,proto3" json:"obeys_relay_only,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Login) Reset() {
@@ -1760,6 +1763,13 @@ func (x *Login) GetPicture() string {
 func (x *Login) GetGroups() bool {
 	if x != nil {
 		return x.Groups
+	}
+	return false
+}
+
+func (x *Login) GetObeysRelayOnly() bool {
+	if x != nil {
+		return x.ObeysRelayOnly
 	}
 	return false
 }
@@ -3368,9 +3378,13 @@ type Send struct {
 	// The invitation adds the callee to a call. This is the invitation_id of this device's Leg in that call.
 	AddTo string `protobuf:"bytes,11,opt,name=add_to,json=addTo,proto3" json:"add_to,omitempty"`
 	// With group: the invitations begin an open call, which all their callees may join and leave while it lasts.
-	Open          bool `protobuf:"varint,12,opt,name=open,proto3" json:"open,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Open bool `protobuf:"varint,12,opt,name=open,proto3" json:"open,omitempty"`
+	// From the Address that names the callee.
+	Grant string `protobuf:"bytes,13,opt,name=grant,proto3" json:"grant,omitempty"`
+	// The device goes on with the Address in an Answer. Without this field an Answer has none.
+	FollowsAddress bool `protobuf:"varint,14,opt,name=follows_address,json=followsAddress,proto3" json:"follows_address,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Send) Reset() {
@@ -3483,6 +3497,20 @@ func (x *Send) GetAddTo() string {
 func (x *Send) GetOpen() bool {
 	if x != nil {
 		return x.Open
+	}
+	return false
+}
+
+func (x *Send) GetGrant() string {
+	if x != nil {
+		return x.Grant
+	}
+	return ""
+}
+
+func (x *Send) GetFollowsAddress() bool {
+	if x != nil {
+		return x.FollowsAddress
 	}
 	return false
 }
@@ -4376,7 +4404,9 @@ type Answer struct {
 	// "SEND_RATE". docs/codes.md has the list, which grows.
 	Cause string `protobuf:"bytes,7,opt,name=cause,proto3" json:"cause,omitempty"`
 	// With cause: an explanation for people.
-	Message       string `protobuf:"bytes,8,opt,name=message,proto3" json:"message,omitempty"`
+	Message string `protobuf:"bytes,8,opt,name=message,proto3" json:"message,omitempty"`
+	// With the cause ADDRESS, if the device may go on with the call: whom it calls instead.
+	Address       *Address `protobuf:"bytes,9,opt,name=address,proto3" json:"address,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4467,6 +4497,130 @@ func (x *Answer) GetMessage() string {
 	return ""
 }
 
+func (x *Answer) GetAddress() *Address {
+	if x != nil {
+		return x.Address
+	}
+	return nil
+}
+
+// The callee of a Send is an address, and the back end has named the users who ring for it. The device calls them as a
+// team, with the same terms and with this group and grant.
+type Address struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Callees []*AddressCallee       `protobuf:"bytes,1,rep,name=callees,proto3" json:"callees,omitempty"`
+	// The name of the team.
+	Group string `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
+	// At most 4 KB of ASCII. It is valid only for these Sends, until their ring would have ended.
+	Grant         string `protobuf:"bytes,3,opt,name=grant,proto3" json:"grant,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Address) Reset() {
+	*x = Address{}
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[38]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Address) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Address) ProtoMessage() {}
+
+func (x *Address) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[38]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Address.ProtoReflect.Descriptor instead.
+func (*Address) Descriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{38}
+}
+
+func (x *Address) GetCallees() []*AddressCallee {
+	if x != nil {
+		return x.Callees
+	}
+	return nil
+}
+
+func (x *Address) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *Address) GetGrant() string {
+	if x != nil {
+		return x.Grant
+	}
+	return ""
+}
+
+// The fields callee and key of one Send for an Address.
+type AddressCallee struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	User          string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	Key           string                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AddressCallee) Reset() {
+	*x = AddressCallee{}
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AddressCallee) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AddressCallee) ProtoMessage() {}
+
+func (x *AddressCallee) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AddressCallee.ProtoReflect.Descriptor instead.
+func (*AddressCallee) Descriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{39}
+}
+
+func (x *AddressCallee) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *AddressCallee) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
 // LocalView is the state of an invitation, for the device that sent it. It is not a command, and may arrive any number
 // of times.
 type LocalView struct {
@@ -4497,13 +4651,15 @@ type LocalView struct {
 	// As in RemoteView. They are known once a connected device of the callee rings.
 	CalleeName    string `protobuf:"bytes,13,opt,name=callee_name,json=calleeName,proto3" json:"callee_name,omitempty"`
 	CalleePicture string `protobuf:"bytes,14,opt,name=callee_picture,json=calleePicture,proto3" json:"callee_picture,omitempty"`
+	// The media of the call must go through TURN, as with relay_only in Ice.
+	RelayOnly     bool `protobuf:"varint,15,opt,name=relay_only,json=relayOnly,proto3" json:"relay_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *LocalView) Reset() {
 	*x = LocalView{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[38]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4515,7 +4671,7 @@ func (x *LocalView) String() string {
 func (*LocalView) ProtoMessage() {}
 
 func (x *LocalView) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[38]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4528,7 +4684,7 @@ func (x *LocalView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocalView.ProtoReflect.Descriptor instead.
 func (*LocalView) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{38}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *LocalView) GetInvitationId() string {
@@ -4629,6 +4785,13 @@ func (x *LocalView) GetCalleePicture() string {
 	return ""
 }
 
+func (x *LocalView) GetRelayOnly() bool {
+	if x != nil {
+		return x.RelayOnly
+	}
+	return false
+}
+
 // RemoteView is the state of an invitation, for one device of the callee. It is not a command, and may arrive any
 // number of times.
 type RemoteView struct {
@@ -4659,14 +4822,16 @@ type RemoteView struct {
 	// It rings even during a call, because it is important, or because the other side of that call is calling back.
 	Interrupts bool `protobuf:"varint,16,opt,name=interrupts,proto3" json:"interrupts,omitempty"`
 	// The invitation leads into a group call, which had these members when it was sent.
-	Roster        *Roster `protobuf:"bytes,17,opt,name=roster,proto3" json:"roster,omitempty"`
+	Roster *Roster `protobuf:"bytes,17,opt,name=roster,proto3" json:"roster,omitempty"`
+	// As in LocalView.
+	RelayOnly     bool `protobuf:"varint,18,opt,name=relay_only,json=relayOnly,proto3" json:"relay_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RemoteView) Reset() {
 	*x = RemoteView{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[39]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4678,7 +4843,7 @@ func (x *RemoteView) String() string {
 func (*RemoteView) ProtoMessage() {}
 
 func (x *RemoteView) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[39]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4691,7 +4856,7 @@ func (x *RemoteView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoteView.ProtoReflect.Descriptor instead.
 func (*RemoteView) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{39}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RemoteView) GetInvitationId() string {
@@ -4813,6 +4978,13 @@ func (x *RemoteView) GetRoster() *Roster {
 	return nil
 }
 
+func (x *RemoteView) GetRelayOnly() bool {
+	if x != nil {
+		return x.RelayOnly
+	}
+	return false
+}
+
 // Ending is the last frame of a connection; the WebSocket close frame follows with the same code.
 type Ending struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -4831,7 +5003,7 @@ type Ending struct {
 
 func (x *Ending) Reset() {
 	*x = Ending{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[40]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4843,7 +5015,7 @@ func (x *Ending) String() string {
 func (*Ending) ProtoMessage() {}
 
 func (x *Ending) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[40]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4856,7 +5028,7 @@ func (x *Ending) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ending.ProtoReflect.Descriptor instead.
 func (*Ending) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{40}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Ending) GetCode() uint32 {
@@ -4952,7 +5124,7 @@ type Leg struct {
 
 func (x *Leg) Reset() {
 	*x = Leg{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[41]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4964,7 +5136,7 @@ func (x *Leg) String() string {
 func (*Leg) ProtoMessage() {}
 
 func (x *Leg) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[41]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4977,7 +5149,7 @@ func (x *Leg) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Leg.ProtoReflect.Descriptor instead.
 func (*Leg) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{41}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Leg) GetInvitationId() string {
@@ -5193,7 +5365,7 @@ type CallEnd struct {
 
 func (x *CallEnd) Reset() {
 	*x = CallEnd{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[42]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5205,7 +5377,7 @@ func (x *CallEnd) String() string {
 func (*CallEnd) ProtoMessage() {}
 
 func (x *CallEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[42]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5218,7 +5390,7 @@ func (x *CallEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallEnd.ProtoReflect.Descriptor instead.
 func (*CallEnd) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{42}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *CallEnd) GetReason() CallEndReason {
@@ -5316,7 +5488,7 @@ type LegView struct {
 
 func (x *LegView) Reset() {
 	*x = LegView{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[43]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5328,7 +5500,7 @@ func (x *LegView) String() string {
 func (*LegView) ProtoMessage() {}
 
 func (x *LegView) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[43]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5341,7 +5513,7 @@ func (x *LegView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LegView.ProtoReflect.Descriptor instead.
 func (*LegView) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{43}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *LegView) GetInvitationId() string {
@@ -5471,7 +5643,7 @@ type PeerLeg struct {
 
 func (x *PeerLeg) Reset() {
 	*x = PeerLeg{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[44]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5483,7 +5655,7 @@ func (x *PeerLeg) String() string {
 func (*PeerLeg) ProtoMessage() {}
 
 func (x *PeerLeg) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[44]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5496,7 +5668,7 @@ func (x *PeerLeg) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerLeg.ProtoReflect.Descriptor instead.
 func (*PeerLeg) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{44}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *PeerLeg) GetLegId() uint32 {
@@ -5588,7 +5760,7 @@ type CallMessage struct {
 
 func (x *CallMessage) Reset() {
 	*x = CallMessage{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[45]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5600,7 +5772,7 @@ func (x *CallMessage) String() string {
 func (*CallMessage) ProtoMessage() {}
 
 func (x *CallMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[45]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5613,7 +5785,7 @@ func (x *CallMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallMessage.ProtoReflect.Descriptor instead.
 func (*CallMessage) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{45}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *CallMessage) GetInvitationId() string {
@@ -5690,7 +5862,7 @@ type PeerMessage struct {
 
 func (x *PeerMessage) Reset() {
 	*x = PeerMessage{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[46]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5702,7 +5874,7 @@ func (x *PeerMessage) String() string {
 func (*PeerMessage) ProtoMessage() {}
 
 func (x *PeerMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[46]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5715,7 +5887,7 @@ func (x *PeerMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerMessage.ProtoReflect.Descriptor instead.
 func (*PeerMessage) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{46}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *PeerMessage) GetPeer() string {
@@ -5762,7 +5934,7 @@ type PeerReceipt struct {
 
 func (x *PeerReceipt) Reset() {
 	*x = PeerReceipt{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[47]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5774,7 +5946,7 @@ func (x *PeerReceipt) String() string {
 func (*PeerReceipt) ProtoMessage() {}
 
 func (x *PeerReceipt) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[47]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5787,7 +5959,7 @@ func (x *PeerReceipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerReceipt.ProtoReflect.Descriptor instead.
 func (*PeerReceipt) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{47}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *PeerReceipt) GetPeer() string {
@@ -5839,7 +6011,7 @@ type MessageError struct {
 
 func (x *MessageError) Reset() {
 	*x = MessageError{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[48]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5851,7 +6023,7 @@ func (x *MessageError) String() string {
 func (*MessageError) ProtoMessage() {}
 
 func (x *MessageError) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[48]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5864,7 +6036,7 @@ func (x *MessageError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageError.ProtoReflect.Descriptor instead.
 func (*MessageError) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{48}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *MessageError) GetInvitationId() string {
@@ -5930,7 +6102,7 @@ type PushApp struct {
 
 func (x *PushApp) Reset() {
 	*x = PushApp{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[49]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5942,7 +6114,7 @@ func (x *PushApp) String() string {
 func (*PushApp) ProtoMessage() {}
 
 func (x *PushApp) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[49]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5955,7 +6127,7 @@ func (x *PushApp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushApp.ProtoReflect.Descriptor instead.
 func (*PushApp) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{49}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *PushApp) GetName() string {
@@ -6007,7 +6179,7 @@ type RegisterPush struct {
 
 func (x *RegisterPush) Reset() {
 	*x = RegisterPush{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[50]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6019,7 +6191,7 @@ func (x *RegisterPush) String() string {
 func (*RegisterPush) ProtoMessage() {}
 
 func (x *RegisterPush) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[50]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6032,7 +6204,7 @@ func (x *RegisterPush) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterPush.ProtoReflect.Descriptor instead.
 func (*RegisterPush) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{50}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RegisterPush) GetRequestId() uint64 {
@@ -6100,7 +6272,7 @@ type UnregisterPush struct {
 
 func (x *UnregisterPush) Reset() {
 	*x = UnregisterPush{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[51]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6112,7 +6284,7 @@ func (x *UnregisterPush) String() string {
 func (*UnregisterPush) ProtoMessage() {}
 
 func (x *UnregisterPush) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[51]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6125,7 +6297,7 @@ func (x *UnregisterPush) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnregisterPush.ProtoReflect.Descriptor instead.
 func (*UnregisterPush) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{51}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *UnregisterPush) GetRequestId() uint64 {
@@ -6167,7 +6339,7 @@ type PushAnswer struct {
 
 func (x *PushAnswer) Reset() {
 	*x = PushAnswer{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[52]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6179,7 +6351,7 @@ func (x *PushAnswer) String() string {
 func (*PushAnswer) ProtoMessage() {}
 
 func (x *PushAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[52]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6192,7 +6364,7 @@ func (x *PushAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushAnswer.ProtoReflect.Descriptor instead.
 func (*PushAnswer) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{52}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *PushAnswer) GetRequestId() uint64 {
@@ -6233,7 +6405,7 @@ type QueryCalls struct {
 
 func (x *QueryCalls) Reset() {
 	*x = QueryCalls{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[53]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6245,7 +6417,7 @@ func (x *QueryCalls) String() string {
 func (*QueryCalls) ProtoMessage() {}
 
 func (x *QueryCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[53]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6258,7 +6430,7 @@ func (x *QueryCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryCalls.ProtoReflect.Descriptor instead.
 func (*QueryCalls) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{53}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *QueryCalls) GetRequestId() uint64 {
@@ -6282,7 +6454,7 @@ type OngoingCalls struct {
 
 func (x *OngoingCalls) Reset() {
 	*x = OngoingCalls{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[54]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6294,7 +6466,7 @@ func (x *OngoingCalls) String() string {
 func (*OngoingCalls) ProtoMessage() {}
 
 func (x *OngoingCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[54]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6307,7 +6479,7 @@ func (x *OngoingCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OngoingCalls.ProtoReflect.Descriptor instead.
 func (*OngoingCalls) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{54}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *OngoingCalls) GetRequestId() uint64 {
@@ -6360,16 +6532,18 @@ type OngoingCall struct {
 	// Present for a group call. It lacks the members who have left.
 	Roster *Roster `protobuf:"bytes,12,opt,name=roster,proto3" json:"roster,omitempty"`
 	// As in the last Leg of this user.
-	Hold          bool `protobuf:"varint,13,opt,name=hold,proto3" json:"hold,omitempty"`
-	Muted         bool `protobuf:"varint,14,opt,name=muted,proto3" json:"muted,omitempty"`
-	CameraOff     bool `protobuf:"varint,15,opt,name=camera_off,json=cameraOff,proto3" json:"camera_off,omitempty"`
+	Hold      bool `protobuf:"varint,13,opt,name=hold,proto3" json:"hold,omitempty"`
+	Muted     bool `protobuf:"varint,14,opt,name=muted,proto3" json:"muted,omitempty"`
+	CameraOff bool `protobuf:"varint,15,opt,name=camera_off,json=cameraOff,proto3" json:"camera_off,omitempty"`
+	// As in LocalView.
+	RelayOnly     bool `protobuf:"varint,16,opt,name=relay_only,json=relayOnly,proto3" json:"relay_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *OngoingCall) Reset() {
 	*x = OngoingCall{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[55]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6381,7 +6555,7 @@ func (x *OngoingCall) String() string {
 func (*OngoingCall) ProtoMessage() {}
 
 func (x *OngoingCall) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[55]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6394,7 +6568,7 @@ func (x *OngoingCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OngoingCall.ProtoReflect.Descriptor instead.
 func (*OngoingCall) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{55}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *OngoingCall) GetInvitationId() string {
@@ -6502,6 +6676,13 @@ func (x *OngoingCall) GetCameraOff() bool {
 	return false
 }
 
+func (x *OngoingCall) GetRelayOnly() bool {
+	if x != nil {
+		return x.RelayOnly
+	}
+	return false
+}
+
 // QueryIce asks for the STUN and TURN servers of a call. It is answered by Ice. Send it only to a node whose Welcome has
 // ice.
 type QueryIce struct {
@@ -6513,7 +6694,7 @@ type QueryIce struct {
 
 func (x *QueryIce) Reset() {
 	*x = QueryIce{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[56]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6525,7 +6706,7 @@ func (x *QueryIce) String() string {
 func (*QueryIce) ProtoMessage() {}
 
 func (x *QueryIce) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[56]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6538,7 +6719,7 @@ func (x *QueryIce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryIce.ProtoReflect.Descriptor instead.
 func (*QueryIce) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{56}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *QueryIce) GetRequestId() uint64 {
@@ -6565,7 +6746,7 @@ type Ice struct {
 
 func (x *Ice) Reset() {
 	*x = Ice{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[57]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6577,7 +6758,7 @@ func (x *Ice) String() string {
 func (*Ice) ProtoMessage() {}
 
 func (x *Ice) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[57]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6590,7 +6771,7 @@ func (x *Ice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ice.ProtoReflect.Descriptor instead.
 func (*Ice) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{57}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Ice) GetRequestId() uint64 {
@@ -6648,7 +6829,7 @@ type IceServer struct {
 
 func (x *IceServer) Reset() {
 	*x = IceServer{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[58]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6660,7 +6841,7 @@ func (x *IceServer) String() string {
 func (*IceServer) ProtoMessage() {}
 
 func (x *IceServer) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[58]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6673,7 +6854,7 @@ func (x *IceServer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IceServer.ProtoReflect.Descriptor instead.
 func (*IceServer) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{58}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *IceServer) GetUrls() []string {
@@ -6718,7 +6899,7 @@ type Roster struct {
 
 func (x *Roster) Reset() {
 	*x = Roster{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[59]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6730,7 +6911,7 @@ func (x *Roster) String() string {
 func (*Roster) ProtoMessage() {}
 
 func (x *Roster) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[59]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6743,7 +6924,7 @@ func (x *Roster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Roster.ProtoReflect.Descriptor instead.
 func (*Roster) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{59}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Roster) GetCallId() string {
@@ -6817,7 +6998,7 @@ type CallMember struct {
 
 func (x *CallMember) Reset() {
 	*x = CallMember{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[60]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6829,7 +7010,7 @@ func (x *CallMember) String() string {
 func (*CallMember) ProtoMessage() {}
 
 func (x *CallMember) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[60]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6842,7 +7023,7 @@ func (x *CallMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallMember.ProtoReflect.Descriptor instead.
 func (*CallMember) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{60}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *CallMember) GetUser() string {
@@ -6959,7 +7140,7 @@ type Add struct {
 
 func (x *Add) Reset() {
 	*x = Add{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[61]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6971,7 +7152,7 @@ func (x *Add) String() string {
 func (*Add) ProtoMessage() {}
 
 func (x *Add) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[61]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6984,7 +7165,7 @@ func (x *Add) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Add.ProtoReflect.Descriptor instead.
 func (*Add) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{61}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *Add) GetRequestId() uint64 {
@@ -7083,7 +7264,7 @@ type AddState struct {
 
 func (x *AddState) Reset() {
 	*x = AddState{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[62]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7095,7 +7276,7 @@ func (x *AddState) String() string {
 func (*AddState) ProtoMessage() {}
 
 func (x *AddState) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[62]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7108,7 +7289,7 @@ func (x *AddState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddState.ProtoReflect.Descriptor instead.
 func (*AddState) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{62}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *AddState) GetRequestId() uint64 {
@@ -7170,7 +7351,7 @@ type LegGroup struct {
 
 func (x *LegGroup) Reset() {
 	*x = LegGroup{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[63]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7182,7 +7363,7 @@ func (x *LegGroup) String() string {
 func (*LegGroup) ProtoMessage() {}
 
 func (x *LegGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[63]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7195,7 +7376,7 @@ func (x *LegGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LegGroup.ProtoReflect.Descriptor instead.
 func (*LegGroup) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{63}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *LegGroup) GetCallId() string {
@@ -7237,7 +7418,7 @@ type Room struct {
 
 func (x *Room) Reset() {
 	*x = Room{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[64]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7249,7 +7430,7 @@ func (x *Room) String() string {
 func (*Room) ProtoMessage() {}
 
 func (x *Room) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[64]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7262,7 +7443,7 @@ func (x *Room) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Room.ProtoReflect.Descriptor instead.
 func (*Room) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{64}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Room) GetUrl() string {
@@ -7309,7 +7490,7 @@ type Quality struct {
 
 func (x *Quality) Reset() {
 	*x = Quality{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[65]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7321,7 +7502,7 @@ func (x *Quality) String() string {
 func (*Quality) ProtoMessage() {}
 
 func (x *Quality) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[65]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7334,7 +7515,7 @@ func (x *Quality) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quality.ProtoReflect.Descriptor instead.
 func (*Quality) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{65}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Quality) GetConnectMs() uint32 {
@@ -7473,7 +7654,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\rongoing_calls\x18\x14 \x01(\v2!.ringfleet.client.v1.OngoingCallsH\x00R\fongoingCalls\x12,\n" +
 	"\x03ice\x18\x15 \x01(\v2\x18.ringfleet.client.v1.IceH\x00R\x03ice\x12<\n" +
 	"\tadd_state\x18\x16 \x01(\v2\x1d.ringfleet.client.v1.AddStateH\x00R\baddStateB\a\n" +
-	"\x05frame\"\xc5\x03\n" +
+	"\x05frame\"\xef\x03\n" +
 	"\x05Login\x12\x1f\n" +
 	"\vmin_version\x18\x01 \x01(\rR\n" +
 	"minVersion\x12\x1f\n" +
@@ -7493,7 +7674,8 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x0fmissed_welcomes\x18\f \x01(\rR\x0emissedWelcomes\x12\x12\n" +
 	"\x04name\x18\r \x01(\tR\x04name\x12\x18\n" +
 	"\apicture\x18\x0e \x01(\tR\apicture\x12\x16\n" +
-	"\x06groups\x18\x0f \x01(\bR\x06groups\"E\n" +
+	"\x06groups\x18\x0f \x01(\bR\x06groups\x12(\n" +
+	"\x10obeys_relay_only\x18\x10 \x01(\bR\x0eobeysRelayOnly\"E\n" +
 	"\x04Busy\x12!\n" +
 	"\fremaining_ms\x18\x01 \x01(\rR\vremainingMs\x12\x1a\n" +
 	"\bresponse\x18\x02 \x01(\tR\bresponse\"Z\n" +
@@ -7634,7 +7816,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\texpire_ms\x18\x02 \x01(\rR\bexpireMs\x12(\n" +
 	"\x10accept_window_ms\x18\x03 \x01(\rR\x0eacceptWindowMs\x12\x19\n" +
 	"\bgrace_ms\x18\x04 \x01(\rR\agraceMs\x12\x1b\n" +
-	"\tlinger_ms\x18\x05 \x01(\rR\blingerMs\"\xec\x02\n" +
+	"\tlinger_ms\x18\x05 \x01(\rR\blingerMs\"\xab\x03\n" +
 	"\x04Send\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\x04R\trequestId\x12\x10\n" +
@@ -7652,7 +7834,9 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	" \x01(\bR\n" +
 	"conference\x12\x15\n" +
 	"\x06add_to\x18\v \x01(\tR\x05addTo\x12\x12\n" +
-	"\x04open\x18\f \x01(\bR\x04open\"\x98\x01\n" +
+	"\x04open\x18\f \x01(\bR\x04open\x12\x14\n" +
+	"\x05grant\x18\r \x01(\tR\x05grant\x12'\n" +
+	"\x0ffollows_address\x18\x0e \x01(\bR\x0efollowsAddress\"\x98\x01\n" +
 	"\aResumed\x12?\n" +
 	"\x05state\x18\x01 \x01(\x0e2).ringfleet.client.v1.LocalInvitationStateR\x05state\x12!\n" +
 	"\fremaining_ms\x18\x02 \x01(\rR\vremainingMs\x12)\n" +
@@ -7705,7 +7889,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x04Ping\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\"\x1e\n" +
 	"\x04Pong\x12\x16\n" +
-	"\x06number\x18\x01 \x01(\x04R\x06number\"\xd4\x02\n" +
+	"\x06number\x18\x01 \x01(\x04R\x06number\"\x8c\x03\n" +
 	"\x06Answer\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\x04R\trequestId\x12A\n" +
@@ -7715,7 +7899,15 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x05local\x18\x05 \x01(\v2\x1e.ringfleet.client.v1.LocalViewR\x05local\x127\n" +
 	"\x06remote\x18\x06 \x01(\v2\x1f.ringfleet.client.v1.RemoteViewR\x06remote\x12\x14\n" +
 	"\x05cause\x18\a \x01(\tR\x05cause\x12\x18\n" +
-	"\amessage\x18\b \x01(\tR\amessage\"\xac\x04\n" +
+	"\amessage\x18\b \x01(\tR\amessage\x126\n" +
+	"\aaddress\x18\t \x01(\v2\x1c.ringfleet.client.v1.AddressR\aaddress\"s\n" +
+	"\aAddress\x12<\n" +
+	"\acallees\x18\x01 \x03(\v2\".ringfleet.client.v1.AddressCalleeR\acallees\x12\x14\n" +
+	"\x05group\x18\x02 \x01(\tR\x05group\x12\x14\n" +
+	"\x05grant\x18\x03 \x01(\tR\x05grant\"5\n" +
+	"\rAddressCallee\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12\x10\n" +
+	"\x03key\x18\x02 \x01(\tR\x03key\"\xcb\x04\n" +
 	"\tLocalView\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12?\n" +
 	"\x05state\x18\x02 \x01(\x0e2).ringfleet.client.v1.LocalInvitationStateR\x05state\x12=\n" +
@@ -7732,7 +7924,9 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x0ecallee_offline\x18\f \x01(\bR\rcalleeOffline\x12\x1f\n" +
 	"\vcallee_name\x18\r \x01(\tR\n" +
 	"calleeName\x12%\n" +
-	"\x0ecallee_picture\x18\x0e \x01(\tR\rcalleePicture\"\x87\x05\n" +
+	"\x0ecallee_picture\x18\x0e \x01(\tR\rcalleePicture\x12\x1d\n" +
+	"\n" +
+	"relay_only\x18\x0f \x01(\bR\trelayOnly\"\xa6\x05\n" +
 	"\n" +
 	"RemoteView\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12@\n" +
@@ -7756,7 +7950,9 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\n" +
 	"interrupts\x18\x10 \x01(\bR\n" +
 	"interrupts\x123\n" +
-	"\x06roster\x18\x11 \x01(\v2\x1b.ringfleet.client.v1.RosterR\x06roster\"r\n" +
+	"\x06roster\x18\x11 \x01(\v2\x1b.ringfleet.client.v1.RosterR\x06roster\x12\x1d\n" +
+	"\n" +
+	"relay_only\x18\x12 \x01(\bR\trelayOnly\"r\n" +
 	"\x06Ending\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\rR\x04code\x12$\n" +
 	"\x0eretry_after_ms\x18\x02 \x01(\rR\fretryAfterMs\x12\x18\n" +
@@ -7902,7 +8098,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"request_id\x18\x01 \x01(\x04R\trequestId\x12A\n" +
 	"\x05error\x18\x02 \x01(\x0e2+.ringfleet.client.v1.InvitationApiCallErrorR\x05error\x12$\n" +
 	"\x0eretry_after_ms\x18\x03 \x01(\rR\fretryAfterMs\x126\n" +
-	"\x05calls\x18\x04 \x03(\v2 .ringfleet.client.v1.OngoingCallR\x05calls\"\xce\x03\n" +
+	"\x05calls\x18\x04 \x03(\v2 .ringfleet.client.v1.OngoingCallR\x05calls\"\xed\x03\n" +
 	"\vOngoingCall\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12-\n" +
 	"\x04side\x18\x02 \x01(\x0e2\x19.ringfleet.client.v1.SideR\x04side\x12\x15\n" +
@@ -7921,7 +8117,9 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x04hold\x18\r \x01(\bR\x04hold\x12\x14\n" +
 	"\x05muted\x18\x0e \x01(\bR\x05muted\x12\x1d\n" +
 	"\n" +
-	"camera_off\x18\x0f \x01(\bR\tcameraOff\")\n" +
+	"camera_off\x18\x0f \x01(\bR\tcameraOff\x12\x1d\n" +
+	"\n" +
+	"relay_only\x18\x10 \x01(\bR\trelayOnly\")\n" +
 	"\bQueryIce\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\x04R\trequestId\"\xfd\x01\n" +
@@ -8113,7 +8311,7 @@ func file_ringfleet_client_v1_client_proto_rawDescGZIP() []byte {
 }
 
 var file_ringfleet_client_v1_client_proto_enumTypes = make([]protoimpl.EnumInfo, 12)
-var file_ringfleet_client_v1_client_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
+var file_ringfleet_client_v1_client_proto_msgTypes = make([]protoimpl.MessageInfo, 68)
 var file_ringfleet_client_v1_client_proto_goTypes = []any{
 	(LocalInvitationState)(0),   // 0: ringfleet.client.v1.LocalInvitationState
 	(RemoteInvitationState)(0),  // 1: ringfleet.client.v1.RemoteInvitationState
@@ -8165,34 +8363,36 @@ var file_ringfleet_client_v1_client_proto_goTypes = []any{
 	(*Ping)(nil),                // 47: ringfleet.client.v1.Ping
 	(*Pong)(nil),                // 48: ringfleet.client.v1.Pong
 	(*Answer)(nil),              // 49: ringfleet.client.v1.Answer
-	(*LocalView)(nil),           // 50: ringfleet.client.v1.LocalView
-	(*RemoteView)(nil),          // 51: ringfleet.client.v1.RemoteView
-	(*Ending)(nil),              // 52: ringfleet.client.v1.Ending
-	(*Leg)(nil),                 // 53: ringfleet.client.v1.Leg
-	(*CallEnd)(nil),             // 54: ringfleet.client.v1.CallEnd
-	(*LegView)(nil),             // 55: ringfleet.client.v1.LegView
-	(*PeerLeg)(nil),             // 56: ringfleet.client.v1.PeerLeg
-	(*CallMessage)(nil),         // 57: ringfleet.client.v1.CallMessage
-	(*PeerMessage)(nil),         // 58: ringfleet.client.v1.PeerMessage
-	(*PeerReceipt)(nil),         // 59: ringfleet.client.v1.PeerReceipt
-	(*MessageError)(nil),        // 60: ringfleet.client.v1.MessageError
-	(*PushApp)(nil),             // 61: ringfleet.client.v1.PushApp
-	(*RegisterPush)(nil),        // 62: ringfleet.client.v1.RegisterPush
-	(*UnregisterPush)(nil),      // 63: ringfleet.client.v1.UnregisterPush
-	(*PushAnswer)(nil),          // 64: ringfleet.client.v1.PushAnswer
-	(*QueryCalls)(nil),          // 65: ringfleet.client.v1.QueryCalls
-	(*OngoingCalls)(nil),        // 66: ringfleet.client.v1.OngoingCalls
-	(*OngoingCall)(nil),         // 67: ringfleet.client.v1.OngoingCall
-	(*QueryIce)(nil),            // 68: ringfleet.client.v1.QueryIce
-	(*Ice)(nil),                 // 69: ringfleet.client.v1.Ice
-	(*IceServer)(nil),           // 70: ringfleet.client.v1.IceServer
-	(*Roster)(nil),              // 71: ringfleet.client.v1.Roster
-	(*CallMember)(nil),          // 72: ringfleet.client.v1.CallMember
-	(*Add)(nil),                 // 73: ringfleet.client.v1.Add
-	(*AddState)(nil),            // 74: ringfleet.client.v1.AddState
-	(*LegGroup)(nil),            // 75: ringfleet.client.v1.LegGroup
-	(*Room)(nil),                // 76: ringfleet.client.v1.Room
-	(*Quality)(nil),             // 77: ringfleet.client.v1.Quality
+	(*Address)(nil),             // 50: ringfleet.client.v1.Address
+	(*AddressCallee)(nil),       // 51: ringfleet.client.v1.AddressCallee
+	(*LocalView)(nil),           // 52: ringfleet.client.v1.LocalView
+	(*RemoteView)(nil),          // 53: ringfleet.client.v1.RemoteView
+	(*Ending)(nil),              // 54: ringfleet.client.v1.Ending
+	(*Leg)(nil),                 // 55: ringfleet.client.v1.Leg
+	(*CallEnd)(nil),             // 56: ringfleet.client.v1.CallEnd
+	(*LegView)(nil),             // 57: ringfleet.client.v1.LegView
+	(*PeerLeg)(nil),             // 58: ringfleet.client.v1.PeerLeg
+	(*CallMessage)(nil),         // 59: ringfleet.client.v1.CallMessage
+	(*PeerMessage)(nil),         // 60: ringfleet.client.v1.PeerMessage
+	(*PeerReceipt)(nil),         // 61: ringfleet.client.v1.PeerReceipt
+	(*MessageError)(nil),        // 62: ringfleet.client.v1.MessageError
+	(*PushApp)(nil),             // 63: ringfleet.client.v1.PushApp
+	(*RegisterPush)(nil),        // 64: ringfleet.client.v1.RegisterPush
+	(*UnregisterPush)(nil),      // 65: ringfleet.client.v1.UnregisterPush
+	(*PushAnswer)(nil),          // 66: ringfleet.client.v1.PushAnswer
+	(*QueryCalls)(nil),          // 67: ringfleet.client.v1.QueryCalls
+	(*OngoingCalls)(nil),        // 68: ringfleet.client.v1.OngoingCalls
+	(*OngoingCall)(nil),         // 69: ringfleet.client.v1.OngoingCall
+	(*QueryIce)(nil),            // 70: ringfleet.client.v1.QueryIce
+	(*Ice)(nil),                 // 71: ringfleet.client.v1.Ice
+	(*IceServer)(nil),           // 72: ringfleet.client.v1.IceServer
+	(*Roster)(nil),              // 73: ringfleet.client.v1.Roster
+	(*CallMember)(nil),          // 74: ringfleet.client.v1.CallMember
+	(*Add)(nil),                 // 75: ringfleet.client.v1.Add
+	(*AddState)(nil),            // 76: ringfleet.client.v1.AddState
+	(*LegGroup)(nil),            // 77: ringfleet.client.v1.LegGroup
+	(*Room)(nil),                // 78: ringfleet.client.v1.Room
+	(*Quality)(nil),             // 79: ringfleet.client.v1.Quality
 }
 var file_ringfleet_client_v1_client_proto_depIdxs = []int32{
 	14,  // 0: ringfleet.client.v1.ClientFrame.login:type_name -> ringfleet.client.v1.Login
@@ -8209,21 +8409,21 @@ var file_ringfleet_client_v1_client_proto_depIdxs = []int32{
 	15,  // 11: ringfleet.client.v1.ClientFrame.busy:type_name -> ringfleet.client.v1.Busy
 	24,  // 12: ringfleet.client.v1.ClientFrame.query_missed:type_name -> ringfleet.client.v1.QueryMissed
 	16,  // 13: ringfleet.client.v1.ClientFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturb
-	53,  // 14: ringfleet.client.v1.ClientFrame.leg:type_name -> ringfleet.client.v1.Leg
-	57,  // 15: ringfleet.client.v1.ClientFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
-	58,  // 16: ringfleet.client.v1.ClientFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
-	59,  // 17: ringfleet.client.v1.ClientFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
-	62,  // 18: ringfleet.client.v1.ClientFrame.register_push:type_name -> ringfleet.client.v1.RegisterPush
-	63,  // 19: ringfleet.client.v1.ClientFrame.unregister_push:type_name -> ringfleet.client.v1.UnregisterPush
+	55,  // 14: ringfleet.client.v1.ClientFrame.leg:type_name -> ringfleet.client.v1.Leg
+	59,  // 15: ringfleet.client.v1.ClientFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
+	60,  // 16: ringfleet.client.v1.ClientFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
+	61,  // 17: ringfleet.client.v1.ClientFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
+	64,  // 18: ringfleet.client.v1.ClientFrame.register_push:type_name -> ringfleet.client.v1.RegisterPush
+	65,  // 19: ringfleet.client.v1.ClientFrame.unregister_push:type_name -> ringfleet.client.v1.UnregisterPush
 	27,  // 20: ringfleet.client.v1.ClientFrame.query_history:type_name -> ringfleet.client.v1.QueryHistory
-	65,  // 21: ringfleet.client.v1.ClientFrame.query_calls:type_name -> ringfleet.client.v1.QueryCalls
-	68,  // 22: ringfleet.client.v1.ClientFrame.query_ice:type_name -> ringfleet.client.v1.QueryIce
-	73,  // 23: ringfleet.client.v1.ClientFrame.add:type_name -> ringfleet.client.v1.Add
+	67,  // 21: ringfleet.client.v1.ClientFrame.query_calls:type_name -> ringfleet.client.v1.QueryCalls
+	70,  // 22: ringfleet.client.v1.ClientFrame.query_ice:type_name -> ringfleet.client.v1.QueryIce
+	75,  // 23: ringfleet.client.v1.ClientFrame.add:type_name -> ringfleet.client.v1.Add
 	18,  // 24: ringfleet.client.v1.ServerFrame.welcome:type_name -> ringfleet.client.v1.Welcome
 	49,  // 25: ringfleet.client.v1.ServerFrame.answer:type_name -> ringfleet.client.v1.Answer
-	50,  // 26: ringfleet.client.v1.ServerFrame.local:type_name -> ringfleet.client.v1.LocalView
-	51,  // 27: ringfleet.client.v1.ServerFrame.remote:type_name -> ringfleet.client.v1.RemoteView
-	52,  // 28: ringfleet.client.v1.ServerFrame.ending:type_name -> ringfleet.client.v1.Ending
+	52,  // 26: ringfleet.client.v1.ServerFrame.local:type_name -> ringfleet.client.v1.LocalView
+	53,  // 27: ringfleet.client.v1.ServerFrame.remote:type_name -> ringfleet.client.v1.RemoteView
+	54,  // 28: ringfleet.client.v1.ServerFrame.ending:type_name -> ringfleet.client.v1.Ending
 	48,  // 29: ringfleet.client.v1.ServerFrame.pong:type_name -> ringfleet.client.v1.Pong
 	31,  // 30: ringfleet.client.v1.ServerFrame.retell:type_name -> ringfleet.client.v1.Retell
 	20,  // 31: ringfleet.client.v1.ServerFrame.token:type_name -> ringfleet.client.v1.TokenState
@@ -8231,33 +8431,33 @@ var file_ringfleet_client_v1_client_proto_depIdxs = []int32{
 	30,  // 33: ringfleet.client.v1.ServerFrame.heartbeat:type_name -> ringfleet.client.v1.Heartbeat
 	25,  // 34: ringfleet.client.v1.ServerFrame.missed:type_name -> ringfleet.client.v1.Missed
 	17,  // 35: ringfleet.client.v1.ServerFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturbState
-	55,  // 36: ringfleet.client.v1.ServerFrame.leg:type_name -> ringfleet.client.v1.LegView
-	57,  // 37: ringfleet.client.v1.ServerFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
-	58,  // 38: ringfleet.client.v1.ServerFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
-	59,  // 39: ringfleet.client.v1.ServerFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
-	60,  // 40: ringfleet.client.v1.ServerFrame.message_error:type_name -> ringfleet.client.v1.MessageError
-	64,  // 41: ringfleet.client.v1.ServerFrame.push_answer:type_name -> ringfleet.client.v1.PushAnswer
+	57,  // 36: ringfleet.client.v1.ServerFrame.leg:type_name -> ringfleet.client.v1.LegView
+	59,  // 37: ringfleet.client.v1.ServerFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
+	60,  // 38: ringfleet.client.v1.ServerFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
+	61,  // 39: ringfleet.client.v1.ServerFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
+	62,  // 40: ringfleet.client.v1.ServerFrame.message_error:type_name -> ringfleet.client.v1.MessageError
+	66,  // 41: ringfleet.client.v1.ServerFrame.push_answer:type_name -> ringfleet.client.v1.PushAnswer
 	28,  // 42: ringfleet.client.v1.ServerFrame.history:type_name -> ringfleet.client.v1.History
-	66,  // 43: ringfleet.client.v1.ServerFrame.ongoing_calls:type_name -> ringfleet.client.v1.OngoingCalls
-	69,  // 44: ringfleet.client.v1.ServerFrame.ice:type_name -> ringfleet.client.v1.Ice
-	74,  // 45: ringfleet.client.v1.ServerFrame.add_state:type_name -> ringfleet.client.v1.AddState
+	68,  // 43: ringfleet.client.v1.ServerFrame.ongoing_calls:type_name -> ringfleet.client.v1.OngoingCalls
+	71,  // 44: ringfleet.client.v1.ServerFrame.ice:type_name -> ringfleet.client.v1.Ice
+	76,  // 45: ringfleet.client.v1.ServerFrame.add_state:type_name -> ringfleet.client.v1.AddState
 	39,  // 46: ringfleet.client.v1.Login.words:type_name -> ringfleet.client.v1.Word
 	15,  // 47: ringfleet.client.v1.Login.busy:type_name -> ringfleet.client.v1.Busy
 	15,  // 48: ringfleet.client.v1.DoNotDisturb.set:type_name -> ringfleet.client.v1.Busy
 	4,   // 49: ringfleet.client.v1.DoNotDisturbState.error:type_name -> ringfleet.client.v1.InvitationApiCallError
 	32,  // 50: ringfleet.client.v1.Welcome.timers:type_name -> ringfleet.client.v1.Timers
-	61,  // 51: ringfleet.client.v1.Welcome.push_apps:type_name -> ringfleet.client.v1.PushApp
+	63,  // 51: ringfleet.client.v1.Welcome.push_apps:type_name -> ringfleet.client.v1.PushApp
 	4,   // 52: ringfleet.client.v1.Presence.error:type_name -> ringfleet.client.v1.InvitationApiCallError
 	23,  // 53: ringfleet.client.v1.Presence.activities:type_name -> ringfleet.client.v1.UserActivity
 	4,   // 54: ringfleet.client.v1.Missed.error:type_name -> ringfleet.client.v1.InvitationApiCallError
 	26,  // 55: ringfleet.client.v1.Missed.calls:type_name -> ringfleet.client.v1.MissedCall
 	5,   // 56: ringfleet.client.v1.MissedCall.reason:type_name -> ringfleet.client.v1.Reason
-	72,  // 57: ringfleet.client.v1.MissedCall.members:type_name -> ringfleet.client.v1.CallMember
+	74,  // 57: ringfleet.client.v1.MissedCall.members:type_name -> ringfleet.client.v1.CallMember
 	4,   // 58: ringfleet.client.v1.History.error:type_name -> ringfleet.client.v1.InvitationApiCallError
 	29,  // 59: ringfleet.client.v1.History.calls:type_name -> ringfleet.client.v1.PastCall
 	6,   // 60: ringfleet.client.v1.PastCall.side:type_name -> ringfleet.client.v1.Side
 	5,   // 61: ringfleet.client.v1.PastCall.reason:type_name -> ringfleet.client.v1.Reason
-	72,  // 62: ringfleet.client.v1.PastCall.members:type_name -> ringfleet.client.v1.CallMember
+	74,  // 62: ringfleet.client.v1.PastCall.members:type_name -> ringfleet.client.v1.CallMember
 	6,   // 63: ringfleet.client.v1.Retell.side:type_name -> ringfleet.client.v1.Side
 	32,  // 64: ringfleet.client.v1.Send.timers:type_name -> ringfleet.client.v1.Timers
 	34,  // 65: ringfleet.client.v1.Send.resumed:type_name -> ringfleet.client.v1.Resumed
@@ -8271,53 +8471,55 @@ var file_ringfleet_client_v1_client_proto_depIdxs = []int32{
 	0,   // 73: ringfleet.client.v1.LocalDone.state:type_name -> ringfleet.client.v1.LocalInvitationState
 	1,   // 74: ringfleet.client.v1.RemoteDone.state:type_name -> ringfleet.client.v1.RemoteInvitationState
 	4,   // 75: ringfleet.client.v1.Answer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	50,  // 76: ringfleet.client.v1.Answer.local:type_name -> ringfleet.client.v1.LocalView
-	51,  // 77: ringfleet.client.v1.Answer.remote:type_name -> ringfleet.client.v1.RemoteView
-	0,   // 78: ringfleet.client.v1.LocalView.state:type_name -> ringfleet.client.v1.LocalInvitationState
-	2,   // 79: ringfleet.client.v1.LocalView.code:type_name -> ringfleet.client.v1.LocalInvitationError
-	5,   // 80: ringfleet.client.v1.LocalView.reason:type_name -> ringfleet.client.v1.Reason
-	1,   // 81: ringfleet.client.v1.RemoteView.state:type_name -> ringfleet.client.v1.RemoteInvitationState
-	3,   // 82: ringfleet.client.v1.RemoteView.code:type_name -> ringfleet.client.v1.RemoteInvitationError
-	5,   // 83: ringfleet.client.v1.RemoteView.reason:type_name -> ringfleet.client.v1.Reason
-	71,  // 84: ringfleet.client.v1.RemoteView.roster:type_name -> ringfleet.client.v1.Roster
-	6,   // 85: ringfleet.client.v1.Leg.side:type_name -> ringfleet.client.v1.Side
-	54,  // 86: ringfleet.client.v1.Leg.end:type_name -> ringfleet.client.v1.CallEnd
-	8,   // 87: ringfleet.client.v1.Leg.media:type_name -> ringfleet.client.v1.Media
-	75,  // 88: ringfleet.client.v1.Leg.group:type_name -> ringfleet.client.v1.LegGroup
-	10,  // 89: ringfleet.client.v1.Leg.microphone:type_name -> ringfleet.client.v1.Microphone
-	77,  // 90: ringfleet.client.v1.Leg.quality:type_name -> ringfleet.client.v1.Quality
-	11,  // 91: ringfleet.client.v1.Leg.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
-	7,   // 92: ringfleet.client.v1.CallEnd.reason:type_name -> ringfleet.client.v1.CallEndReason
-	6,   // 93: ringfleet.client.v1.CallEnd.by:type_name -> ringfleet.client.v1.Side
-	56,  // 94: ringfleet.client.v1.LegView.peers:type_name -> ringfleet.client.v1.PeerLeg
-	54,  // 95: ringfleet.client.v1.LegView.end:type_name -> ringfleet.client.v1.CallEnd
-	67,  // 96: ringfleet.client.v1.LegView.joined:type_name -> ringfleet.client.v1.OngoingCall
-	71,  // 97: ringfleet.client.v1.LegView.roster:type_name -> ringfleet.client.v1.Roster
-	76,  // 98: ringfleet.client.v1.LegView.room:type_name -> ringfleet.client.v1.Room
-	10,  // 99: ringfleet.client.v1.PeerLeg.microphone:type_name -> ringfleet.client.v1.Microphone
-	11,  // 100: ringfleet.client.v1.PeerLeg.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
-	4,   // 101: ringfleet.client.v1.MessageError.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	4,   // 102: ringfleet.client.v1.PushAnswer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	4,   // 103: ringfleet.client.v1.OngoingCalls.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	67,  // 104: ringfleet.client.v1.OngoingCalls.calls:type_name -> ringfleet.client.v1.OngoingCall
-	6,   // 105: ringfleet.client.v1.OngoingCall.side:type_name -> ringfleet.client.v1.Side
-	71,  // 106: ringfleet.client.v1.OngoingCall.roster:type_name -> ringfleet.client.v1.Roster
-	4,   // 107: ringfleet.client.v1.Ice.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	70,  // 108: ringfleet.client.v1.Ice.servers:type_name -> ringfleet.client.v1.IceServer
-	72,  // 109: ringfleet.client.v1.Roster.members:type_name -> ringfleet.client.v1.CallMember
-	9,   // 110: ringfleet.client.v1.CallMember.state:type_name -> ringfleet.client.v1.MemberState
-	10,  // 111: ringfleet.client.v1.CallMember.microphone:type_name -> ringfleet.client.v1.Microphone
-	11,  // 112: ringfleet.client.v1.CallMember.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
-	32,  // 113: ringfleet.client.v1.Add.timers:type_name -> ringfleet.client.v1.Timers
-	4,   // 114: ringfleet.client.v1.AddState.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	50,  // 115: ringfleet.client.v1.AddState.local:type_name -> ringfleet.client.v1.LocalView
-	10,  // 116: ringfleet.client.v1.Quality.microphone:type_name -> ringfleet.client.v1.Microphone
-	11,  // 117: ringfleet.client.v1.Quality.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
-	118, // [118:118] is the sub-list for method output_type
-	118, // [118:118] is the sub-list for method input_type
-	118, // [118:118] is the sub-list for extension type_name
-	118, // [118:118] is the sub-list for extension extendee
-	0,   // [0:118] is the sub-list for field type_name
+	52,  // 76: ringfleet.client.v1.Answer.local:type_name -> ringfleet.client.v1.LocalView
+	53,  // 77: ringfleet.client.v1.Answer.remote:type_name -> ringfleet.client.v1.RemoteView
+	50,  // 78: ringfleet.client.v1.Answer.address:type_name -> ringfleet.client.v1.Address
+	51,  // 79: ringfleet.client.v1.Address.callees:type_name -> ringfleet.client.v1.AddressCallee
+	0,   // 80: ringfleet.client.v1.LocalView.state:type_name -> ringfleet.client.v1.LocalInvitationState
+	2,   // 81: ringfleet.client.v1.LocalView.code:type_name -> ringfleet.client.v1.LocalInvitationError
+	5,   // 82: ringfleet.client.v1.LocalView.reason:type_name -> ringfleet.client.v1.Reason
+	1,   // 83: ringfleet.client.v1.RemoteView.state:type_name -> ringfleet.client.v1.RemoteInvitationState
+	3,   // 84: ringfleet.client.v1.RemoteView.code:type_name -> ringfleet.client.v1.RemoteInvitationError
+	5,   // 85: ringfleet.client.v1.RemoteView.reason:type_name -> ringfleet.client.v1.Reason
+	73,  // 86: ringfleet.client.v1.RemoteView.roster:type_name -> ringfleet.client.v1.Roster
+	6,   // 87: ringfleet.client.v1.Leg.side:type_name -> ringfleet.client.v1.Side
+	56,  // 88: ringfleet.client.v1.Leg.end:type_name -> ringfleet.client.v1.CallEnd
+	8,   // 89: ringfleet.client.v1.Leg.media:type_name -> ringfleet.client.v1.Media
+	77,  // 90: ringfleet.client.v1.Leg.group:type_name -> ringfleet.client.v1.LegGroup
+	10,  // 91: ringfleet.client.v1.Leg.microphone:type_name -> ringfleet.client.v1.Microphone
+	79,  // 92: ringfleet.client.v1.Leg.quality:type_name -> ringfleet.client.v1.Quality
+	11,  // 93: ringfleet.client.v1.Leg.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
+	7,   // 94: ringfleet.client.v1.CallEnd.reason:type_name -> ringfleet.client.v1.CallEndReason
+	6,   // 95: ringfleet.client.v1.CallEnd.by:type_name -> ringfleet.client.v1.Side
+	58,  // 96: ringfleet.client.v1.LegView.peers:type_name -> ringfleet.client.v1.PeerLeg
+	56,  // 97: ringfleet.client.v1.LegView.end:type_name -> ringfleet.client.v1.CallEnd
+	69,  // 98: ringfleet.client.v1.LegView.joined:type_name -> ringfleet.client.v1.OngoingCall
+	73,  // 99: ringfleet.client.v1.LegView.roster:type_name -> ringfleet.client.v1.Roster
+	78,  // 100: ringfleet.client.v1.LegView.room:type_name -> ringfleet.client.v1.Room
+	10,  // 101: ringfleet.client.v1.PeerLeg.microphone:type_name -> ringfleet.client.v1.Microphone
+	11,  // 102: ringfleet.client.v1.PeerLeg.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
+	4,   // 103: ringfleet.client.v1.MessageError.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	4,   // 104: ringfleet.client.v1.PushAnswer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	4,   // 105: ringfleet.client.v1.OngoingCalls.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	69,  // 106: ringfleet.client.v1.OngoingCalls.calls:type_name -> ringfleet.client.v1.OngoingCall
+	6,   // 107: ringfleet.client.v1.OngoingCall.side:type_name -> ringfleet.client.v1.Side
+	73,  // 108: ringfleet.client.v1.OngoingCall.roster:type_name -> ringfleet.client.v1.Roster
+	4,   // 109: ringfleet.client.v1.Ice.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	72,  // 110: ringfleet.client.v1.Ice.servers:type_name -> ringfleet.client.v1.IceServer
+	74,  // 111: ringfleet.client.v1.Roster.members:type_name -> ringfleet.client.v1.CallMember
+	9,   // 112: ringfleet.client.v1.CallMember.state:type_name -> ringfleet.client.v1.MemberState
+	10,  // 113: ringfleet.client.v1.CallMember.microphone:type_name -> ringfleet.client.v1.Microphone
+	11,  // 114: ringfleet.client.v1.CallMember.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
+	32,  // 115: ringfleet.client.v1.Add.timers:type_name -> ringfleet.client.v1.Timers
+	4,   // 116: ringfleet.client.v1.AddState.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	52,  // 117: ringfleet.client.v1.AddState.local:type_name -> ringfleet.client.v1.LocalView
+	10,  // 118: ringfleet.client.v1.Quality.microphone:type_name -> ringfleet.client.v1.Microphone
+	11,  // 119: ringfleet.client.v1.Quality.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
+	120, // [120:120] is the sub-list for method output_type
+	120, // [120:120] is the sub-list for method input_type
+	120, // [120:120] is the sub-list for extension type_name
+	120, // [120:120] is the sub-list for extension extendee
+	0,   // [0:120] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_client_v1_client_proto_init() }
@@ -8388,7 +8590,7 @@ func file_ringfleet_client_v1_client_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringfleet_client_v1_client_proto_rawDesc), len(file_ringfleet_client_v1_client_proto_rawDesc)),
 			NumEnums:      12,
-			NumMessages:   66,
+			NumMessages:   68,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

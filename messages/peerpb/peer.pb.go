@@ -1303,7 +1303,15 @@ type HookAnswer struct {
 	// The refusal is about two users who would meet, and the hook has not refused the main question.
 	PairRefused bool `protobuf:"varint,7,opt,name=pair_refused,json=pairRefused,proto3" json:"pair_refused,omitempty"`
 	// The tag as the hook has returned it, which may be invalid.
-	Tag           []byte `protobuf:"bytes,8,opt,name=tag,proto3" json:"tag,omitempty"`
+	Tag []byte `protobuf:"bytes,8,opt,name=tag,proto3" json:"tag,omitempty"`
+	// It has no address.
+	Direction *Direction `protobuf:"bytes,20,opt,name=direction,proto3" json:"direction,omitempty"`
+	// The callee is an address, for which these users ring.
+	IsAddress bool     `protobuf:"varint,21,opt,name=is_address,json=isAddress,proto3" json:"is_address,omitempty"`
+	Ring      [][]byte `protobuf:"bytes,22,rep,name=ring,proto3" json:"ring,omitempty"`
+	// With is_address: the places that the call takes when it rings.
+	PlacesKey     []byte `protobuf:"bytes,23,opt,name=places_key,json=placesKey,proto3" json:"places_key,omitempty"`
+	PlacesMax     int64  `protobuf:"varint,24,opt,name=places_max,json=placesMax,proto3" json:"places_max,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1392,6 +1400,41 @@ func (x *HookAnswer) GetTag() []byte {
 		return x.Tag
 	}
 	return nil
+}
+
+func (x *HookAnswer) GetDirection() *Direction {
+	if x != nil {
+		return x.Direction
+	}
+	return nil
+}
+
+func (x *HookAnswer) GetIsAddress() bool {
+	if x != nil {
+		return x.IsAddress
+	}
+	return false
+}
+
+func (x *HookAnswer) GetRing() [][]byte {
+	if x != nil {
+		return x.Ring
+	}
+	return nil
+}
+
+func (x *HookAnswer) GetPlacesKey() []byte {
+	if x != nil {
+		return x.PlacesKey
+	}
+	return nil
+}
+
+func (x *HookAnswer) GetPlacesMax() int64 {
+	if x != nil {
+		return x.PlacesMax
+	}
+	return 0
 }
 
 // NodeResponse answers a NodeRequest.
@@ -1579,7 +1622,9 @@ type Terms struct {
 	// Present if the API's device sends the invitation for a device's Add.
 	Adder *Adder `protobuf:"bytes,16,opt,name=adder,proto3" json:"adder,omitempty"`
 	// The back end's tag of the call.
-	Tag           string `protobuf:"bytes,17,opt,name=tag,proto3" json:"tag,omitempty"`
+	Tag string `protobuf:"bytes,17,opt,name=tag,proto3" json:"tag,omitempty"`
+	// Absent: may-invite has directed nothing.
+	Direction     *Direction `protobuf:"bytes,20,opt,name=direction,proto3" json:"direction,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1733,6 +1778,238 @@ func (x *Terms) GetTag() string {
 	return ""
 }
 
+func (x *Terms) GetDirection() *Direction {
+	if x != nil {
+		return x.Direction
+	}
+	return nil
+}
+
+// What may-invite has decided about the way in which two users meet.
+type Direction struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// What the caller has dialed, if that is an address.
+	Address string `protobuf:"bytes,1,opt,name=address,proto3" json:"address,omitempty"`
+	// The names and pictures that replace the users' own.
+	CallerName    string `protobuf:"bytes,2,opt,name=caller_name,json=callerName,proto3" json:"caller_name,omitempty"`
+	CallerPicture string `protobuf:"bytes,3,opt,name=caller_picture,json=callerPicture,proto3" json:"caller_picture,omitempty"`
+	CalleeName    string `protobuf:"bytes,4,opt,name=callee_name,json=calleeName,proto3" json:"callee_name,omitempty"`
+	CalleePicture string `protobuf:"bytes,5,opt,name=callee_picture,json=calleePicture,proto3" json:"callee_picture,omitempty"`
+	RelayOnly     bool   `protobuf:"varint,6,opt,name=relay_only,json=relayOnly,proto3" json:"relay_only,omitempty"`
+	// With address: a push can wake the callee.
+	Wakeable      bool `protobuf:"varint,7,opt,name=wakeable,proto3" json:"wakeable,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Direction) Reset() {
+	*x = Direction{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Direction) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Direction) ProtoMessage() {}
+
+func (x *Direction) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Direction.ProtoReflect.Descriptor instead.
+func (*Direction) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *Direction) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
+func (x *Direction) GetCallerName() string {
+	if x != nil {
+		return x.CallerName
+	}
+	return ""
+}
+
+func (x *Direction) GetCallerPicture() string {
+	if x != nil {
+		return x.CallerPicture
+	}
+	return ""
+}
+
+func (x *Direction) GetCalleeName() string {
+	if x != nil {
+		return x.CalleeName
+	}
+	return ""
+}
+
+func (x *Direction) GetCalleePicture() string {
+	if x != nil {
+		return x.CalleePicture
+	}
+	return ""
+}
+
+func (x *Direction) GetRelayOnly() bool {
+	if x != nil {
+		return x.RelayOnly
+	}
+	return false
+}
+
+func (x *Direction) GetWakeable() bool {
+	if x != nil {
+		return x.Wakeable
+	}
+	return false
+}
+
+// The answer of may-invite about an address. A device carries it, encrypted, to the Sends for the address's callees.
+type Grant struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The id of the invitation that was sent to the address.
+	InvitationId []byte `protobuf:"bytes,1,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
+	// 8 bytes of a salted hash for each callee.
+	Callees []byte `protobuf:"bytes,2,opt,name=callees,proto3" json:"callees,omitempty"`
+	Salt    []byte `protobuf:"bytes,3,opt,name=salt,proto3" json:"salt,omitempty"`
+	// In Unix milliseconds.
+	AskedAtMs   int64      `protobuf:"varint,4,opt,name=asked_at_ms,json=askedAtMs,proto3" json:"asked_at_ms,omitempty"`
+	ExpiresAtMs int64      `protobuf:"varint,5,opt,name=expires_at_ms,json=expiresAtMs,proto3" json:"expires_at_ms,omitempty"`
+	Direction   *Direction `protobuf:"bytes,6,opt,name=direction,proto3" json:"direction,omitempty"`
+	MaxTalkNs   int64      `protobuf:"varint,7,opt,name=max_talk_ns,json=maxTalkNs,proto3" json:"max_talk_ns,omitempty"`
+	Tag         string     `protobuf:"bytes,8,opt,name=tag,proto3" json:"tag,omitempty"`
+	PlacesKey   []byte     `protobuf:"bytes,9,opt,name=places_key,json=placesKey,proto3" json:"places_key,omitempty"`
+	PlacesMax   int64      `protobuf:"varint,10,opt,name=places_max,json=placesMax,proto3" json:"places_max,omitempty"`
+	// A hash of the fields of the Send that may-invite has seen.
+	Terms         []byte `protobuf:"bytes,11,opt,name=terms,proto3" json:"terms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Grant) Reset() {
+	*x = Grant{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Grant) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Grant) ProtoMessage() {}
+
+func (x *Grant) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Grant.ProtoReflect.Descriptor instead.
+func (*Grant) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *Grant) GetInvitationId() []byte {
+	if x != nil {
+		return x.InvitationId
+	}
+	return nil
+}
+
+func (x *Grant) GetCallees() []byte {
+	if x != nil {
+		return x.Callees
+	}
+	return nil
+}
+
+func (x *Grant) GetSalt() []byte {
+	if x != nil {
+		return x.Salt
+	}
+	return nil
+}
+
+func (x *Grant) GetAskedAtMs() int64 {
+	if x != nil {
+		return x.AskedAtMs
+	}
+	return 0
+}
+
+func (x *Grant) GetExpiresAtMs() int64 {
+	if x != nil {
+		return x.ExpiresAtMs
+	}
+	return 0
+}
+
+func (x *Grant) GetDirection() *Direction {
+	if x != nil {
+		return x.Direction
+	}
+	return nil
+}
+
+func (x *Grant) GetMaxTalkNs() int64 {
+	if x != nil {
+		return x.MaxTalkNs
+	}
+	return 0
+}
+
+func (x *Grant) GetTag() string {
+	if x != nil {
+		return x.Tag
+	}
+	return ""
+}
+
+func (x *Grant) GetPlacesKey() []byte {
+	if x != nil {
+		return x.PlacesKey
+	}
+	return nil
+}
+
+func (x *Grant) GetPlacesMax() int64 {
+	if x != nil {
+		return x.PlacesMax
+	}
+	return 0
+}
+
+func (x *Grant) GetTerms() []byte {
+	if x != nil {
+		return x.Terms
+	}
+	return nil
+}
+
 // Adder describes a device's Add.
 type Adder struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
@@ -1750,7 +2027,7 @@ type Adder struct {
 
 func (x *Adder) Reset() {
 	*x = Adder{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[10]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1762,7 +2039,7 @@ func (x *Adder) String() string {
 func (*Adder) ProtoMessage() {}
 
 func (x *Adder) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[10]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1775,7 +2052,7 @@ func (x *Adder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Adder.ProtoReflect.Descriptor instead.
 func (*Adder) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{10}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Adder) GetDevice() string {
@@ -1838,7 +2115,7 @@ type Outcomes struct {
 
 func (x *Outcomes) Reset() {
 	*x = Outcomes{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[11]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1850,7 +2127,7 @@ func (x *Outcomes) String() string {
 func (*Outcomes) ProtoMessage() {}
 
 func (x *Outcomes) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[11]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1863,7 +2140,7 @@ func (x *Outcomes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcomes.ProtoReflect.Descriptor instead.
 func (*Outcomes) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{11}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Outcomes) GetOutcomes() []*RememberedOutcome {
@@ -1884,7 +2161,7 @@ type TakeEventsRequest struct {
 
 func (x *TakeEventsRequest) Reset() {
 	*x = TakeEventsRequest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[12]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1896,7 +2173,7 @@ func (x *TakeEventsRequest) String() string {
 func (*TakeEventsRequest) ProtoMessage() {}
 
 func (x *TakeEventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[12]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1909,7 +2186,7 @@ func (x *TakeEventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeEventsRequest.ProtoReflect.Descriptor instead.
 func (*TakeEventsRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{12}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *TakeEventsRequest) GetEvents() []*Event {
@@ -1928,7 +2205,7 @@ type TakeEventsResponse struct {
 
 func (x *TakeEventsResponse) Reset() {
 	*x = TakeEventsResponse{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[13]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1940,7 +2217,7 @@ func (x *TakeEventsResponse) String() string {
 func (*TakeEventsResponse) ProtoMessage() {}
 
 func (x *TakeEventsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[13]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1953,7 +2230,7 @@ func (x *TakeEventsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeEventsResponse.ProtoReflect.Descriptor instead.
 func (*TakeEventsResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{13}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{15}
 }
 
 // StatusRequest asks a node for its state, for operators.
@@ -1965,7 +2242,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[14]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1977,7 +2254,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[14]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1990,7 +2267,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{14}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{16}
 }
 
 // StatusResponse answers a StatusRequest.
@@ -2004,7 +2281,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[15]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2016,7 +2293,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[15]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2029,7 +2306,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{15}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *StatusResponse) GetStatus() []byte {
@@ -2053,7 +2330,7 @@ type PresenceRequest struct {
 
 func (x *PresenceRequest) Reset() {
 	*x = PresenceRequest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[16]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2065,7 +2342,7 @@ func (x *PresenceRequest) String() string {
 func (*PresenceRequest) ProtoMessage() {}
 
 func (x *PresenceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[16]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2078,7 +2355,7 @@ func (x *PresenceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PresenceRequest.ProtoReflect.Descriptor instead.
 func (*PresenceRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{16}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *PresenceRequest) GetUsers() []string {
@@ -2107,7 +2384,7 @@ type PresenceResponse struct {
 
 func (x *PresenceResponse) Reset() {
 	*x = PresenceResponse{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[17]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2119,7 +2396,7 @@ func (x *PresenceResponse) String() string {
 func (*PresenceResponse) ProtoMessage() {}
 
 func (x *PresenceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[17]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2132,7 +2409,7 @@ func (x *PresenceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PresenceResponse.ProtoReflect.Descriptor instead.
 func (*PresenceResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{17}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *PresenceResponse) GetOnline() []string {
@@ -2161,7 +2438,7 @@ type ActivityList struct {
 
 func (x *ActivityList) Reset() {
 	*x = ActivityList{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[18]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2173,7 +2450,7 @@ func (x *ActivityList) String() string {
 func (*ActivityList) ProtoMessage() {}
 
 func (x *ActivityList) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[18]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2186,7 +2463,7 @@ func (x *ActivityList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivityList.ProtoReflect.Descriptor instead.
 func (*ActivityList) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{18}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ActivityList) GetUsers() []*UserActivity {
@@ -2210,7 +2487,7 @@ type UserActivity struct {
 
 func (x *UserActivity) Reset() {
 	*x = UserActivity{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[19]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2222,7 +2499,7 @@ func (x *UserActivity) String() string {
 func (*UserActivity) ProtoMessage() {}
 
 func (x *UserActivity) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[19]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2235,7 +2512,7 @@ func (x *UserActivity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UserActivity.ProtoReflect.Descriptor instead.
 func (*UserActivity) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{19}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *UserActivity) GetUser() string {
@@ -2279,7 +2556,7 @@ type ActivityDevice struct {
 
 func (x *ActivityDevice) Reset() {
 	*x = ActivityDevice{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[20]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2291,7 +2568,7 @@ func (x *ActivityDevice) String() string {
 func (*ActivityDevice) ProtoMessage() {}
 
 func (x *ActivityDevice) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[20]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2304,7 +2581,7 @@ func (x *ActivityDevice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivityDevice.ProtoReflect.Descriptor instead.
 func (*ActivityDevice) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{20}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ActivityDevice) GetName() string {
@@ -2342,7 +2619,7 @@ type HomeLookRequest struct {
 
 func (x *HomeLookRequest) Reset() {
 	*x = HomeLookRequest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[21]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2354,7 +2631,7 @@ func (x *HomeLookRequest) String() string {
 func (*HomeLookRequest) ProtoMessage() {}
 
 func (x *HomeLookRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[21]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2367,7 +2644,7 @@ func (x *HomeLookRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HomeLookRequest.ProtoReflect.Descriptor instead.
 func (*HomeLookRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{21}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *HomeLookRequest) GetDevice() *DeviceName {
@@ -2396,7 +2673,7 @@ type HomeLookResponse struct {
 
 func (x *HomeLookResponse) Reset() {
 	*x = HomeLookResponse{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[22]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2408,7 +2685,7 @@ func (x *HomeLookResponse) String() string {
 func (*HomeLookResponse) ProtoMessage() {}
 
 func (x *HomeLookResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[22]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2421,7 +2698,7 @@ func (x *HomeLookResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HomeLookResponse.ProtoReflect.Descriptor instead.
 func (*HomeLookResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{22}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *HomeLookResponse) GetDevices() []*KnownDevice {
@@ -2458,7 +2735,7 @@ type KnownDevice struct {
 
 func (x *KnownDevice) Reset() {
 	*x = KnownDevice{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[23]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2470,7 +2747,7 @@ func (x *KnownDevice) String() string {
 func (*KnownDevice) ProtoMessage() {}
 
 func (x *KnownDevice) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[23]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2483,7 +2760,7 @@ func (x *KnownDevice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KnownDevice.ProtoReflect.Descriptor instead.
 func (*KnownDevice) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{23}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *KnownDevice) GetName() string {
@@ -2570,7 +2847,7 @@ type KnownInvitation struct {
 
 func (x *KnownInvitation) Reset() {
 	*x = KnownInvitation{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[24]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2582,7 +2859,7 @@ func (x *KnownInvitation) String() string {
 func (*KnownInvitation) ProtoMessage() {}
 
 func (x *KnownInvitation) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[24]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2595,7 +2872,7 @@ func (x *KnownInvitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KnownInvitation.ProtoReflect.Descriptor instead.
 func (*KnownInvitation) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{24}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *KnownInvitation) GetTerms() *Terms {
@@ -2709,7 +2986,7 @@ type SayForRequest struct {
 
 func (x *SayForRequest) Reset() {
 	*x = SayForRequest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[25]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2721,7 +2998,7 @@ func (x *SayForRequest) String() string {
 func (*SayForRequest) ProtoMessage() {}
 
 func (x *SayForRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[25]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2734,7 +3011,7 @@ func (x *SayForRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SayForRequest.ProtoReflect.Descriptor instead.
 func (*SayForRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{25}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SayForRequest) GetDevice() *DeviceName {
@@ -2767,7 +3044,7 @@ type SayForResponse struct {
 
 func (x *SayForResponse) Reset() {
 	*x = SayForResponse{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[26]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2779,7 +3056,7 @@ func (x *SayForResponse) String() string {
 func (*SayForResponse) ProtoMessage() {}
 
 func (x *SayForResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[26]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2792,7 +3069,7 @@ func (x *SayForResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SayForResponse.ProtoReflect.Descriptor instead.
 func (*SayForResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{26}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{28}
 }
 
 // AgentCall is a value of the replicated table "calls": a call that the API makes on behalf of a user, in the state
@@ -2838,14 +3115,16 @@ type AgentCall struct {
 	// How often the epoch has risen since the API's device was last connected for this call.
 	UnusedEpochs uint64 `protobuf:"varint,28,opt,name=unused_epochs,json=unusedEpochs,proto3" json:"unused_epochs,omitempty"`
 	// The tag in the request.
-	Tag           string `protobuf:"bytes,29,opt,name=tag,proto3" json:"tag,omitempty"`
+	Tag string `protobuf:"bytes,29,opt,name=tag,proto3" json:"tag,omitempty"`
+	// With group: the callees ring for an address.
+	Grant         string `protobuf:"bytes,40,opt,name=grant,proto3" json:"grant,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AgentCall) Reset() {
 	*x = AgentCall{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[27]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2857,7 +3136,7 @@ func (x *AgentCall) String() string {
 func (*AgentCall) ProtoMessage() {}
 
 func (x *AgentCall) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[27]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2870,7 +3149,7 @@ func (x *AgentCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentCall.ProtoReflect.Descriptor instead.
 func (*AgentCall) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{27}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *AgentCall) GetCaller() string {
@@ -3076,6 +3355,13 @@ func (x *AgentCall) GetTag() string {
 	return ""
 }
 
+func (x *AgentCall) GetGrant() string {
+	if x != nil {
+		return x.Grant
+	}
+	return ""
+}
+
 // AgentInvitation is one invitation of an AgentCall.
 type AgentInvitation struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -3094,14 +3380,16 @@ type AgentInvitation struct {
 	MaxTalkSeconds uint32 `protobuf:"varint,7,opt,name=max_talk_seconds,json=maxTalkSeconds,proto3" json:"max_talk_seconds,omitempty"`
 	MaxStaySeconds uint32 `protobuf:"varint,8,opt,name=max_stay_seconds,json=maxStaySeconds,proto3" json:"max_stay_seconds,omitempty"`
 	// The tag that may-invite has given.
-	Tag           string `protobuf:"bytes,9,opt,name=tag,proto3" json:"tag,omitempty"`
+	Tag string `protobuf:"bytes,9,opt,name=tag,proto3" json:"tag,omitempty"`
+	// What may-invite has directed.
+	Direction     *Direction `protobuf:"bytes,20,opt,name=direction,proto3" json:"direction,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AgentInvitation) Reset() {
 	*x = AgentInvitation{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[28]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3113,7 +3401,7 @@ func (x *AgentInvitation) String() string {
 func (*AgentInvitation) ProtoMessage() {}
 
 func (x *AgentInvitation) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[28]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3126,7 +3414,7 @@ func (x *AgentInvitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentInvitation.ProtoReflect.Descriptor instead.
 func (*AgentInvitation) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{28}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *AgentInvitation) GetCallee() string {
@@ -3192,6 +3480,13 @@ func (x *AgentInvitation) GetTag() string {
 	return ""
 }
 
+func (x *AgentInvitation) GetDirection() *Direction {
+	if x != nil {
+		return x.Direction
+	}
+	return nil
+}
+
 // AnswerRequest asks the node with the callee's session to answer an invitation on the callee's behalf.
 type AnswerRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -3210,7 +3505,7 @@ type AnswerRequest struct {
 
 func (x *AnswerRequest) Reset() {
 	*x = AnswerRequest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[29]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3222,7 +3517,7 @@ func (x *AnswerRequest) String() string {
 func (*AnswerRequest) ProtoMessage() {}
 
 func (x *AnswerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[29]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3235,7 +3530,7 @@ func (x *AnswerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerRequest.ProtoReflect.Descriptor instead.
 func (*AnswerRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{29}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *AnswerRequest) GetCaller() string {
@@ -3289,7 +3584,7 @@ type AnswerResponse struct {
 
 func (x *AnswerResponse) Reset() {
 	*x = AnswerResponse{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[30]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3301,7 +3596,7 @@ func (x *AnswerResponse) String() string {
 func (*AnswerResponse) ProtoMessage() {}
 
 func (x *AnswerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[30]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3314,7 +3609,7 @@ func (x *AnswerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerResponse.ProtoReflect.Descriptor instead.
 func (*AnswerResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{30}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{32}
 }
 
 // SeenMark says up to when a user has seen the missed calls. As a request it raises the user's mark, and as the
@@ -3330,7 +3625,7 @@ type SeenMark struct {
 
 func (x *SeenMark) Reset() {
 	*x = SeenMark{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[31]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3342,7 +3637,7 @@ func (x *SeenMark) String() string {
 func (*SeenMark) ProtoMessage() {}
 
 func (x *SeenMark) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[31]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3355,7 +3650,7 @@ func (x *SeenMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SeenMark.ProtoReflect.Descriptor instead.
 func (*SeenMark) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{31}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *SeenMark) GetUser() string {
@@ -3386,7 +3681,7 @@ type DeletedCalls struct {
 
 func (x *DeletedCalls) Reset() {
 	*x = DeletedCalls{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[32]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3398,7 +3693,7 @@ func (x *DeletedCalls) String() string {
 func (*DeletedCalls) ProtoMessage() {}
 
 func (x *DeletedCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[32]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3411,7 +3706,7 @@ func (x *DeletedCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeletedCalls.ProtoReflect.Descriptor instead.
 func (*DeletedCalls) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{32}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *DeletedCalls) GetUser() string {
@@ -3477,14 +3772,16 @@ type RememberedOutcome struct {
 	// The other users who were in that call or rang for it.
 	Members []*RememberedMember `protobuf:"bytes,26,rep,name=members,proto3" json:"members,omitempty"`
 	// The back end's tag of the call.
-	Tag           string `protobuf:"bytes,27,opt,name=tag,proto3" json:"tag,omitempty"`
+	Tag string `protobuf:"bytes,27,opt,name=tag,proto3" json:"tag,omitempty"`
+	// As in Direction.
+	Address       string `protobuf:"bytes,28,opt,name=address,proto3" json:"address,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RememberedOutcome) Reset() {
 	*x = RememberedOutcome{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[33]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3496,7 +3793,7 @@ func (x *RememberedOutcome) String() string {
 func (*RememberedOutcome) ProtoMessage() {}
 
 func (x *RememberedOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[33]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3509,7 +3806,7 @@ func (x *RememberedOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RememberedOutcome.ProtoReflect.Descriptor instead.
 func (*RememberedOutcome) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{33}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *RememberedOutcome) GetInvitationId() []byte {
@@ -3701,6 +3998,13 @@ func (x *RememberedOutcome) GetTag() string {
 	return ""
 }
 
+func (x *RememberedOutcome) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
 // RememberedMember is a user in a RememberedOutcome.
 type RememberedMember struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3712,7 +4016,7 @@ type RememberedMember struct {
 
 func (x *RememberedMember) Reset() {
 	*x = RememberedMember{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[34]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3724,7 +4028,7 @@ func (x *RememberedMember) String() string {
 func (*RememberedMember) ProtoMessage() {}
 
 func (x *RememberedMember) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[34]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3737,7 +4041,7 @@ func (x *RememberedMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RememberedMember.ProtoReflect.Descriptor instead.
 func (*RememberedMember) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{34}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *RememberedMember) GetUser() string {
@@ -3768,7 +4072,7 @@ type CallEntry struct {
 
 func (x *CallEntry) Reset() {
 	*x = CallEntry{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[35]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3780,7 +4084,7 @@ func (x *CallEntry) String() string {
 func (*CallEntry) ProtoMessage() {}
 
 func (x *CallEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[35]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3793,7 +4097,7 @@ func (x *CallEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallEntry.ProtoReflect.Descriptor instead.
 func (*CallEntry) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{35}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *CallEntry) GetUser() string {
@@ -3826,7 +4130,7 @@ type CallEntryHeard struct {
 
 func (x *CallEntryHeard) Reset() {
 	*x = CallEntryHeard{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[36]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3838,7 +4142,7 @@ func (x *CallEntryHeard) String() string {
 func (*CallEntryHeard) ProtoMessage() {}
 
 func (x *CallEntryHeard) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[36]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3851,7 +4155,7 @@ func (x *CallEntryHeard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallEntryHeard.ProtoReflect.Descriptor instead.
 func (*CallEntryHeard) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{36}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{38}
 }
 
 // Event is one step of an invitation's life, for the back end. The type Event of package invitation documents which
@@ -3932,14 +4236,16 @@ type Event struct {
 	Serial  uint64 `protobuf:"varint,53,opt,name=serial,proto3" json:"serial,omitempty"`
 	Backing uint32 `protobuf:"varint,54,opt,name=backing,proto3" json:"backing,omitempty"`
 	// The back end's tag of the call.
-	Tag           string `protobuf:"bytes,55,opt,name=tag,proto3" json:"tag,omitempty"`
+	Tag string `protobuf:"bytes,55,opt,name=tag,proto3" json:"tag,omitempty"`
+	// As in Direction.
+	Address       string `protobuf:"bytes,56,opt,name=address,proto3" json:"address,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[37]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3951,7 +4257,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[37]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3964,7 +4270,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{37}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Event) GetKind() EventKind {
@@ -4352,6 +4658,13 @@ func (x *Event) GetTag() string {
 	return ""
 }
 
+func (x *Event) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
 // EventCallee is the Go type invitation.CalleeResult.
 type EventCallee struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -4370,7 +4683,7 @@ type EventCallee struct {
 
 func (x *EventCallee) Reset() {
 	*x = EventCallee{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[38]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4382,7 +4695,7 @@ func (x *EventCallee) String() string {
 func (*EventCallee) ProtoMessage() {}
 
 func (x *EventCallee) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[38]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4395,7 +4708,7 @@ func (x *EventCallee) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventCallee.ProtoReflect.Descriptor instead.
 func (*EventCallee) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{38}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *EventCallee) GetInvitationId() []byte {
@@ -4466,7 +4779,7 @@ type EventCall struct {
 
 func (x *EventCall) Reset() {
 	*x = EventCall{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[39]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4478,7 +4791,7 @@ func (x *EventCall) String() string {
 func (*EventCall) ProtoMessage() {}
 
 func (x *EventCall) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[39]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4491,7 +4804,7 @@ func (x *EventCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventCall.ProtoReflect.Descriptor instead.
 func (*EventCall) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{39}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *EventCall) GetId() []byte {
@@ -4539,7 +4852,7 @@ type EventMember struct {
 
 func (x *EventMember) Reset() {
 	*x = EventMember{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[40]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4551,7 +4864,7 @@ func (x *EventMember) String() string {
 func (*EventMember) ProtoMessage() {}
 
 func (x *EventMember) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[40]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4564,7 +4877,7 @@ func (x *EventMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventMember.ProtoReflect.Descriptor instead.
 func (*EventMember) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{40}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *EventMember) GetUser() string {
@@ -4661,7 +4974,7 @@ type Replicas struct {
 
 func (x *Replicas) Reset() {
 	*x = Replicas{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[41]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4673,7 +4986,7 @@ func (x *Replicas) String() string {
 func (*Replicas) ProtoMessage() {}
 
 func (x *Replicas) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[41]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4686,7 +4999,7 @@ func (x *Replicas) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replicas.ProtoReflect.Descriptor instead.
 func (*Replicas) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{41}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Replicas) GetFrom() string {
@@ -4735,7 +5048,7 @@ type ReplicaEntry struct {
 
 func (x *ReplicaEntry) Reset() {
 	*x = ReplicaEntry{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[42]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4747,7 +5060,7 @@ func (x *ReplicaEntry) String() string {
 func (*ReplicaEntry) ProtoMessage() {}
 
 func (x *ReplicaEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[42]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4760,7 +5073,7 @@ func (x *ReplicaEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaEntry.ProtoReflect.Descriptor instead.
 func (*ReplicaEntry) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{42}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ReplicaEntry) GetKey() []byte {
@@ -4816,7 +5129,7 @@ type ReplicaAck struct {
 
 func (x *ReplicaAck) Reset() {
 	*x = ReplicaAck{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[43]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4828,7 +5141,7 @@ func (x *ReplicaAck) String() string {
 func (*ReplicaAck) ProtoMessage() {}
 
 func (x *ReplicaAck) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[43]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4841,7 +5154,7 @@ func (x *ReplicaAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaAck.ProtoReflect.Descriptor instead.
 func (*ReplicaAck) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{43}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ReplicaAck) GetKey() []byte {
@@ -4892,7 +5205,7 @@ type NodeMeta struct {
 
 func (x *NodeMeta) Reset() {
 	*x = NodeMeta{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[44]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4904,7 +5217,7 @@ func (x *NodeMeta) String() string {
 func (*NodeMeta) ProtoMessage() {}
 
 func (x *NodeMeta) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[44]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4917,7 +5230,7 @@ func (x *NodeMeta) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeMeta.ProtoReflect.Descriptor instead.
 func (*NodeMeta) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{44}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *NodeMeta) GetCluster() string {
@@ -5030,7 +5343,7 @@ type GossipMessage struct {
 
 func (x *GossipMessage) Reset() {
 	*x = GossipMessage{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[45]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5042,7 +5355,7 @@ func (x *GossipMessage) String() string {
 func (*GossipMessage) ProtoMessage() {}
 
 func (x *GossipMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[45]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5055,7 +5368,7 @@ func (x *GossipMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GossipMessage.ProtoReflect.Descriptor instead.
 func (*GossipMessage) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{45}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *GossipMessage) GetMessage() isGossipMessage_Message {
@@ -5160,7 +5473,7 @@ type Ping struct {
 
 func (x *Ping) Reset() {
 	*x = Ping{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[46]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5172,7 +5485,7 @@ func (x *Ping) String() string {
 func (*Ping) ProtoMessage() {}
 
 func (x *Ping) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[46]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5185,7 +5498,7 @@ func (x *Ping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ping.ProtoReflect.Descriptor instead.
 func (*Ping) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{46}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Ping) GetToName() string {
@@ -5232,7 +5545,7 @@ type Pong struct {
 
 func (x *Pong) Reset() {
 	*x = Pong{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[47]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5244,7 +5557,7 @@ func (x *Pong) String() string {
 func (*Pong) ProtoMessage() {}
 
 func (x *Pong) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[47]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5257,7 +5570,7 @@ func (x *Pong) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pong.ProtoReflect.Descriptor instead.
 func (*Pong) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{47}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Pong) GetFromName() string {
@@ -5300,7 +5613,7 @@ type Connections struct {
 
 func (x *Connections) Reset() {
 	*x = Connections{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[48]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5312,7 +5625,7 @@ func (x *Connections) String() string {
 func (*Connections) ProtoMessage() {}
 
 func (x *Connections) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[48]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5325,7 +5638,7 @@ func (x *Connections) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connections.ProtoReflect.Descriptor instead.
 func (*Connections) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{48}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Connections) GetFromName() string {
@@ -5359,7 +5672,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[49]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5371,7 +5684,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[49]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5384,7 +5697,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{49}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Probe) GetNumber() uint64 {
@@ -5433,7 +5746,7 @@ type ProbeAnswer struct {
 
 func (x *ProbeAnswer) Reset() {
 	*x = ProbeAnswer{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[50]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5445,7 +5758,7 @@ func (x *ProbeAnswer) String() string {
 func (*ProbeAnswer) ProtoMessage() {}
 
 func (x *ProbeAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[50]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5458,7 +5771,7 @@ func (x *ProbeAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProbeAnswer.ProtoReflect.Descriptor instead.
 func (*ProbeAnswer) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{50}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ProbeAnswer) GetNumber() uint64 {
@@ -5497,7 +5810,7 @@ type Hello struct {
 
 func (x *Hello) Reset() {
 	*x = Hello{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[51]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5509,7 +5822,7 @@ func (x *Hello) String() string {
 func (*Hello) ProtoMessage() {}
 
 func (x *Hello) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[51]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5522,7 +5835,7 @@ func (x *Hello) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hello.ProtoReflect.Descriptor instead.
 func (*Hello) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{51}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Hello) GetCluster() string {
@@ -5607,7 +5920,7 @@ type HelloAnswer struct {
 
 func (x *HelloAnswer) Reset() {
 	*x = HelloAnswer{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[52]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5619,7 +5932,7 @@ func (x *HelloAnswer) String() string {
 func (*HelloAnswer) ProtoMessage() {}
 
 func (x *HelloAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[52]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5632,7 +5945,7 @@ func (x *HelloAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HelloAnswer.ProtoReflect.Descriptor instead.
 func (*HelloAnswer) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{52}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *HelloAnswer) GetRefusal() Refusal {
@@ -5700,7 +6013,7 @@ type HomeMessage struct {
 
 func (x *HomeMessage) Reset() {
 	*x = HomeMessage{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[53]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5712,7 +6025,7 @@ func (x *HomeMessage) String() string {
 func (*HomeMessage) ProtoMessage() {}
 
 func (x *HomeMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[53]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5725,7 +6038,7 @@ func (x *HomeMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HomeMessage.ProtoReflect.Descriptor instead.
 func (*HomeMessage) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{53}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *HomeMessage) GetFrom() *HomeAddress {
@@ -5823,7 +6136,7 @@ type HomeAddress struct {
 
 func (x *HomeAddress) Reset() {
 	*x = HomeAddress{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[54]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5835,7 +6148,7 @@ func (x *HomeAddress) String() string {
 func (*HomeAddress) ProtoMessage() {}
 
 func (x *HomeAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[54]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5848,7 +6161,7 @@ func (x *HomeAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HomeAddress.ProtoReflect.Descriptor instead.
 func (*HomeAddress) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{54}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *HomeAddress) GetNode() *Member {
@@ -5876,7 +6189,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[55]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5888,7 +6201,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[55]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5901,7 +6214,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{55}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Member) GetName() string {
@@ -5929,7 +6242,7 @@ type DeviceName struct {
 
 func (x *DeviceName) Reset() {
 	*x = DeviceName{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[56]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5941,7 +6254,7 @@ func (x *DeviceName) String() string {
 func (*DeviceName) ProtoMessage() {}
 
 func (x *DeviceName) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[56]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5954,7 +6267,7 @@ func (x *DeviceName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceName.ProtoReflect.Descriptor instead.
 func (*DeviceName) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{56}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *DeviceName) GetUser() string {
@@ -5984,7 +6297,7 @@ type Place struct {
 
 func (x *Place) Reset() {
 	*x = Place{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[57]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5996,7 +6309,7 @@ func (x *Place) String() string {
 func (*Place) ProtoMessage() {}
 
 func (x *Place) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[57]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6009,7 +6322,7 @@ func (x *Place) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Place.ProtoReflect.Descriptor instead.
 func (*Place) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{57}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Place) GetNumber() uint64 {
@@ -6068,7 +6381,7 @@ type Register struct {
 
 func (x *Register) Reset() {
 	*x = Register{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[58]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6080,7 +6393,7 @@ func (x *Register) String() string {
 func (*Register) ProtoMessage() {}
 
 func (x *Register) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[58]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6093,7 +6406,7 @@ func (x *Register) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Register.ProtoReflect.Descriptor instead.
 func (*Register) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{58}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Register) GetPlace() *Place {
@@ -6206,7 +6519,7 @@ type Registered struct {
 
 func (x *Registered) Reset() {
 	*x = Registered{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[59]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6218,7 +6531,7 @@ func (x *Registered) String() string {
 func (*Registered) ProtoMessage() {}
 
 func (x *Registered) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[59]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6231,7 +6544,7 @@ func (x *Registered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Registered.ProtoReflect.Descriptor instead.
 func (*Registered) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{59}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Registered) GetNumber() uint64 {
@@ -6331,7 +6644,7 @@ type Sync struct {
 
 func (x *Sync) Reset() {
 	*x = Sync{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[60]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6343,7 +6656,7 @@ func (x *Sync) String() string {
 func (*Sync) ProtoMessage() {}
 
 func (x *Sync) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[60]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6356,7 +6669,7 @@ func (x *Sync) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sync.ProtoReflect.Descriptor instead.
 func (*Sync) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{60}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Sync) GetInvitationId() []byte {
@@ -6444,7 +6757,7 @@ type Facts struct {
 
 func (x *Facts) Reset() {
 	*x = Facts{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[61]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6456,7 +6769,7 @@ func (x *Facts) String() string {
 func (*Facts) ProtoMessage() {}
 
 func (x *Facts) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[61]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6469,7 +6782,7 @@ func (x *Facts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts.ProtoReflect.Descriptor instead.
 func (*Facts) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{61}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *Facts) GetInvite() *Terms {
@@ -6567,7 +6880,7 @@ type Recipient struct {
 
 func (x *Recipient) Reset() {
 	*x = Recipient{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[62]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6579,7 +6892,7 @@ func (x *Recipient) String() string {
 func (*Recipient) ProtoMessage() {}
 
 func (x *Recipient) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[62]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6592,7 +6905,7 @@ func (x *Recipient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recipient.ProtoReflect.Descriptor instead.
 func (*Recipient) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{62}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Recipient) GetName() string {
@@ -6693,7 +7006,7 @@ type Decision struct {
 
 func (x *Decision) Reset() {
 	*x = Decision{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[63]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6705,7 +7018,7 @@ func (x *Decision) String() string {
 func (*Decision) ProtoMessage() {}
 
 func (x *Decision) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[63]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6718,7 +7031,7 @@ func (x *Decision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Decision.ProtoReflect.Descriptor instead.
 func (*Decision) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{63}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Decision) GetNumber() uint64 {
@@ -6782,7 +7095,7 @@ type CallEnvelope struct {
 
 func (x *CallEnvelope) Reset() {
 	*x = CallEnvelope{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[64]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6794,7 +7107,7 @@ func (x *CallEnvelope) String() string {
 func (*CallEnvelope) ProtoMessage() {}
 
 func (x *CallEnvelope) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[64]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6807,7 +7120,7 @@ func (x *CallEnvelope) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallEnvelope.ProtoReflect.Descriptor instead.
 func (*CallEnvelope) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{64}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *CallEnvelope) GetFrom() *HomeAddress {
@@ -7041,7 +7354,7 @@ type LegSync struct {
 
 func (x *LegSync) Reset() {
 	*x = LegSync{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[65]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7053,7 +7366,7 @@ func (x *LegSync) String() string {
 func (*LegSync) ProtoMessage() {}
 
 func (x *LegSync) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[65]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7066,7 +7379,7 @@ func (x *LegSync) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LegSync.ProtoReflect.Descriptor instead.
 func (*LegSync) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{65}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *LegSync) GetInvitationId() []byte {
@@ -7346,7 +7659,7 @@ type LegEnd struct {
 
 func (x *LegEnd) Reset() {
 	*x = LegEnd{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[66]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7358,7 +7671,7 @@ func (x *LegEnd) String() string {
 func (*LegEnd) ProtoMessage() {}
 
 func (x *LegEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[66]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7371,7 +7684,7 @@ func (x *LegEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LegEnd.ProtoReflect.Descriptor instead.
 func (*LegEnd) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{66}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *LegEnd) GetReason() uint32 {
@@ -7433,7 +7746,7 @@ type CallText struct {
 
 func (x *CallText) Reset() {
 	*x = CallText{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[67]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7445,7 +7758,7 @@ func (x *CallText) String() string {
 func (*CallText) ProtoMessage() {}
 
 func (x *CallText) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[67]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7458,7 +7771,7 @@ func (x *CallText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallText.ProtoReflect.Descriptor instead.
 func (*CallText) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{67}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *CallText) GetInvitationId() []byte {
@@ -7529,7 +7842,7 @@ type PeerText struct {
 
 func (x *PeerText) Reset() {
 	*x = PeerText{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7541,7 +7854,7 @@ func (x *PeerText) String() string {
 func (*PeerText) ProtoMessage() {}
 
 func (x *PeerText) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7554,7 +7867,7 @@ func (x *PeerText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerText.ProtoReflect.Descriptor instead.
 func (*PeerText) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{68}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *PeerText) GetStream() uint32 {
@@ -7590,7 +7903,7 @@ type PeerTextReceipt struct {
 
 func (x *PeerTextReceipt) Reset() {
 	*x = PeerTextReceipt{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[69]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7602,7 +7915,7 @@ func (x *PeerTextReceipt) String() string {
 func (*PeerTextReceipt) ProtoMessage() {}
 
 func (x *PeerTextReceipt) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[69]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7615,7 +7928,7 @@ func (x *PeerTextReceipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerTextReceipt.ProtoReflect.Descriptor instead.
 func (*PeerTextReceipt) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{69}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *PeerTextReceipt) GetStream() uint32 {
@@ -7683,7 +7996,7 @@ type DeviceCallsRequest struct {
 
 func (x *DeviceCallsRequest) Reset() {
 	*x = DeviceCallsRequest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[70]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7695,7 +8008,7 @@ func (x *DeviceCallsRequest) String() string {
 func (*DeviceCallsRequest) ProtoMessage() {}
 
 func (x *DeviceCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[70]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7708,7 +8021,7 @@ func (x *DeviceCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceCallsRequest.ProtoReflect.Descriptor instead.
 func (*DeviceCallsRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{70}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *DeviceCallsRequest) GetDevice() *DeviceName {
@@ -7861,7 +8174,7 @@ type StopInvitation struct {
 
 func (x *StopInvitation) Reset() {
 	*x = StopInvitation{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[71]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7873,7 +8186,7 @@ func (x *StopInvitation) String() string {
 func (*StopInvitation) ProtoMessage() {}
 
 func (x *StopInvitation) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[71]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7886,7 +8199,7 @@ func (x *StopInvitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopInvitation.ProtoReflect.Descriptor instead.
 func (*StopInvitation) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{71}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *StopInvitation) GetInvitationId() []byte {
@@ -7932,7 +8245,7 @@ type StoppedInvitation struct {
 
 func (x *StoppedInvitation) Reset() {
 	*x = StoppedInvitation{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[72]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7944,7 +8257,7 @@ func (x *StoppedInvitation) String() string {
 func (*StoppedInvitation) ProtoMessage() {}
 
 func (x *StoppedInvitation) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[72]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7957,7 +8270,7 @@ func (x *StoppedInvitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoppedInvitation.ProtoReflect.Descriptor instead.
 func (*StoppedInvitation) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{72}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *StoppedInvitation) GetFound() bool {
@@ -7997,7 +8310,7 @@ type EndQuery struct {
 
 func (x *EndQuery) Reset() {
 	*x = EndQuery{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[73]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8009,7 +8322,7 @@ func (x *EndQuery) String() string {
 func (*EndQuery) ProtoMessage() {}
 
 func (x *EndQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[73]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8022,7 +8335,7 @@ func (x *EndQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndQuery.ProtoReflect.Descriptor instead.
 func (*EndQuery) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{73}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *EndQuery) GetUser() string {
@@ -8077,7 +8390,7 @@ type FoundEnd struct {
 
 func (x *FoundEnd) Reset() {
 	*x = FoundEnd{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[74]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8089,7 +8402,7 @@ func (x *FoundEnd) String() string {
 func (*FoundEnd) ProtoMessage() {}
 
 func (x *FoundEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[74]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8102,7 +8415,7 @@ func (x *FoundEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundEnd.ProtoReflect.Descriptor instead.
 func (*FoundEnd) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{74}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *FoundEnd) GetFound() bool {
@@ -8157,7 +8470,7 @@ type RingReminder struct {
 
 func (x *RingReminder) Reset() {
 	*x = RingReminder{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[75]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8169,7 +8482,7 @@ func (x *RingReminder) String() string {
 func (*RingReminder) ProtoMessage() {}
 
 func (x *RingReminder) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[75]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8182,7 +8495,7 @@ func (x *RingReminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RingReminder.ProtoReflect.Descriptor instead.
 func (*RingReminder) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{75}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *RingReminder) GetRing() []byte {
@@ -8250,7 +8563,7 @@ type DeviceAdd struct {
 
 func (x *DeviceAdd) Reset() {
 	*x = DeviceAdd{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[76]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8262,7 +8575,7 @@ func (x *DeviceAdd) String() string {
 func (*DeviceAdd) ProtoMessage() {}
 
 func (x *DeviceAdd) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[76]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8275,7 +8588,7 @@ func (x *DeviceAdd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceAdd.ProtoReflect.Descriptor instead.
 func (*DeviceAdd) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{76}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *DeviceAdd) GetUser() string {
@@ -8438,7 +8751,7 @@ type PreparedAdd struct {
 
 func (x *PreparedAdd) Reset() {
 	*x = PreparedAdd{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[77]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8450,7 +8763,7 @@ func (x *PreparedAdd) String() string {
 func (*PreparedAdd) ProtoMessage() {}
 
 func (x *PreparedAdd) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[77]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8463,7 +8776,7 @@ func (x *PreparedAdd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreparedAdd.ProtoReflect.Descriptor instead.
 func (*PreparedAdd) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{77}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *PreparedAdd) GetCallGroup() []byte {
@@ -8499,7 +8812,7 @@ type StandingOrder struct {
 
 func (x *StandingOrder) Reset() {
 	*x = StandingOrder{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[78]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8511,7 +8824,7 @@ func (x *StandingOrder) String() string {
 func (*StandingOrder) ProtoMessage() {}
 
 func (x *StandingOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[78]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8524,7 +8837,7 @@ func (x *StandingOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StandingOrder.ProtoReflect.Descriptor instead.
 func (*StandingOrder) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{78}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *StandingOrder) GetUser() string {
@@ -8603,14 +8916,17 @@ type CallSeat struct {
 	// As in the device's Leg.
 	MicrophoneSilence uint32 `protobuf:"varint,24,opt,name=microphone_silence,json=microphoneSilence,proto3" json:"microphone_silence,omitempty"`
 	// The app that has the seat now reports that it has no media. An older node sets this field only after a stop.
-	ReportsStop   bool `protobuf:"varint,25,opt,name=reports_stop,json=reportsStop,proto3" json:"reports_stop,omitempty"`
+	ReportsStop bool `protobuf:"varint,25,opt,name=reports_stop,json=reportsStop,proto3" json:"reports_stop,omitempty"`
+	// With joinable: the name and the picture are from may-invite, and it has demanded the relay.
+	Named         bool `protobuf:"varint,30,opt,name=named,proto3" json:"named,omitempty"`
+	RelayOnly     bool `protobuf:"varint,31,opt,name=relay_only,json=relayOnly,proto3" json:"relay_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CallSeat) Reset() {
 	*x = CallSeat{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[79]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8622,7 +8938,7 @@ func (x *CallSeat) String() string {
 func (*CallSeat) ProtoMessage() {}
 
 func (x *CallSeat) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[79]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8635,7 +8951,7 @@ func (x *CallSeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallSeat.ProtoReflect.Descriptor instead.
 func (*CallSeat) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{79}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *CallSeat) GetDevice() string {
@@ -8813,6 +9129,20 @@ func (x *CallSeat) GetReportsStop() bool {
 	return false
 }
 
+func (x *CallSeat) GetNamed() bool {
+	if x != nil {
+		return x.Named
+	}
+	return false
+}
+
+func (x *CallSeat) GetRelayOnly() bool {
+	if x != nil {
+		return x.RelayOnly
+	}
+	return false
+}
+
 // StandingLimit is an entry of the replicated table "limits": a time limit that the back end has set.
 type StandingLimit struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -8827,7 +9157,7 @@ type StandingLimit struct {
 
 func (x *StandingLimit) Reset() {
 	*x = StandingLimit{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[80]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8839,7 +9169,7 @@ func (x *StandingLimit) String() string {
 func (*StandingLimit) ProtoMessage() {}
 
 func (x *StandingLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[80]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8852,7 +9182,7 @@ func (x *StandingLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StandingLimit.ProtoReflect.Descriptor instead.
 func (*StandingLimit) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{80}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *StandingLimit) GetUser() string {
@@ -8892,7 +9222,7 @@ type StandingLogout struct {
 
 func (x *StandingLogout) Reset() {
 	*x = StandingLogout{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[81]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8904,7 +9234,7 @@ func (x *StandingLogout) String() string {
 func (*StandingLogout) ProtoMessage() {}
 
 func (x *StandingLogout) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[81]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8917,7 +9247,7 @@ func (x *StandingLogout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StandingLogout.ProtoReflect.Descriptor instead.
 func (*StandingLogout) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{81}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *StandingLogout) GetUser() string {
@@ -8963,7 +9293,7 @@ type CallLimit struct {
 
 func (x *CallLimit) Reset() {
 	*x = CallLimit{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[82]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8975,7 +9305,7 @@ func (x *CallLimit) String() string {
 func (*CallLimit) ProtoMessage() {}
 
 func (x *CallLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[82]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8988,7 +9318,7 @@ func (x *CallLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallLimit.ProtoReflect.Descriptor instead.
 func (*CallLimit) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{82}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *CallLimit) GetCallId() []byte {
@@ -9028,7 +9358,7 @@ type CallOrder struct {
 
 func (x *CallOrder) Reset() {
 	*x = CallOrder{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[83]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9040,7 +9370,7 @@ func (x *CallOrder) String() string {
 func (*CallOrder) ProtoMessage() {}
 
 func (x *CallOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[83]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9053,7 +9383,7 @@ func (x *CallOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallOrder.ProtoReflect.Descriptor instead.
 func (*CallOrder) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{83}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *CallOrder) GetInvitationId() []byte {
@@ -9113,14 +9443,16 @@ type CallGroup struct {
 	// As in LegSync.
 	Serial uint64 `protobuf:"varint,12,opt,name=serial,proto3" json:"serial,omitempty"`
 	// The back end's tag of the call.
-	Tag           string `protobuf:"bytes,13,opt,name=tag,proto3" json:"tag,omitempty"`
+	Tag string `protobuf:"bytes,13,opt,name=tag,proto3" json:"tag,omitempty"`
+	// The media of all members must go through TURN.
+	RelayOnly     bool `protobuf:"varint,20,opt,name=relay_only,json=relayOnly,proto3" json:"relay_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CallGroup) Reset() {
 	*x = CallGroup{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[84]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9132,7 +9464,7 @@ func (x *CallGroup) String() string {
 func (*CallGroup) ProtoMessage() {}
 
 func (x *CallGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[84]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9145,7 +9477,7 @@ func (x *CallGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallGroup.ProtoReflect.Descriptor instead.
 func (*CallGroup) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{84}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *CallGroup) GetCallId() []byte {
@@ -9239,6 +9571,13 @@ func (x *CallGroup) GetTag() string {
 	return ""
 }
 
+func (x *CallGroup) GetRelayOnly() bool {
+	if x != nil {
+		return x.RelayOnly
+	}
+	return false
+}
+
 // CallMember is one user of a group call. The type ticket.Member explains the fields.
 type CallMember struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
@@ -9277,7 +9616,7 @@ type CallMember struct {
 
 func (x *CallMember) Reset() {
 	*x = CallMember{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[85]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9289,7 +9628,7 @@ func (x *CallMember) String() string {
 func (*CallMember) ProtoMessage() {}
 
 func (x *CallMember) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[85]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9302,7 +9641,7 @@ func (x *CallMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallMember.ProtoReflect.Descriptor instead.
 func (*CallMember) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{85}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *CallMember) GetUser() string {
@@ -9499,7 +9838,7 @@ type CallTally struct {
 
 func (x *CallTally) Reset() {
 	*x = CallTally{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[86]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9511,7 +9850,7 @@ func (x *CallTally) String() string {
 func (*CallTally) ProtoMessage() {}
 
 func (x *CallTally) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[86]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9524,7 +9863,7 @@ func (x *CallTally) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallTally.ProtoReflect.Descriptor instead.
 func (*CallTally) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{86}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *CallTally) GetUntilUs() int64 {
@@ -9564,7 +9903,7 @@ type CallGuest struct {
 
 func (x *CallGuest) Reset() {
 	*x = CallGuest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[87]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9576,7 +9915,7 @@ func (x *CallGuest) String() string {
 func (*CallGuest) ProtoMessage() {}
 
 func (x *CallGuest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[87]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9589,7 +9928,7 @@ func (x *CallGuest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallGuest.ProtoReflect.Descriptor instead.
 func (*CallGuest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{87}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *CallGuest) GetUser() string {
@@ -9632,7 +9971,7 @@ type CallClaim struct {
 
 func (x *CallClaim) Reset() {
 	*x = CallClaim{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[88]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9644,7 +9983,7 @@ func (x *CallClaim) String() string {
 func (*CallClaim) ProtoMessage() {}
 
 func (x *CallClaim) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[88]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9657,7 +9996,7 @@ func (x *CallClaim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallClaim.ProtoReflect.Descriptor instead.
 func (*CallClaim) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{88}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *CallClaim) GetGroup() *CallGroup {
@@ -9687,7 +10026,7 @@ type ClaimQuery struct {
 
 func (x *ClaimQuery) Reset() {
 	*x = ClaimQuery{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[89]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9699,7 +10038,7 @@ func (x *ClaimQuery) String() string {
 func (*ClaimQuery) ProtoMessage() {}
 
 func (x *ClaimQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[89]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9712,7 +10051,7 @@ func (x *ClaimQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimQuery.ProtoReflect.Descriptor instead.
 func (*ClaimQuery) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{89}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *ClaimQuery) GetCallId() []byte {
@@ -9750,7 +10089,7 @@ type CallListing struct {
 
 func (x *CallListing) Reset() {
 	*x = CallListing{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[90]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9762,7 +10101,7 @@ func (x *CallListing) String() string {
 func (*CallListing) ProtoMessage() {}
 
 func (x *CallListing) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[90]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9775,7 +10114,7 @@ func (x *CallListing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallListing.ProtoReflect.Descriptor instead.
 func (*CallListing) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{90}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *CallListing) GetGroup() *CallGroup {
@@ -9852,7 +10191,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x05video\x18\x06 \x01(\bR\x05video\x12\x16\n" +
 	"\x06roster\x18\a \x01(\fR\x06roster\x12\x14\n" +
 	"\x05group\x18\b \x01(\tR\x05group\x12\x10\n" +
-	"\x03tag\x18\t \x01(\tR\x03tag\"\xdf\x01\n" +
+	"\x03tag\x18\t \x01(\tR\x03tag\"\x8c\x03\n" +
 	"\n" +
 	"HookAnswer\x12\x14\n" +
 	"\x05allow\x18\x01 \x01(\bR\x05allow\x12\x1e\n" +
@@ -9862,7 +10201,15 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x05cause\x18\x05 \x01(\tR\x05cause\x12\x18\n" +
 	"\amessage\x18\x06 \x01(\tR\amessage\x12!\n" +
 	"\fpair_refused\x18\a \x01(\bR\vpairRefused\x12\x10\n" +
-	"\x03tag\x18\b \x01(\fR\x03tag\"x\n" +
+	"\x03tag\x18\b \x01(\fR\x03tag\x12:\n" +
+	"\tdirection\x18\x14 \x01(\v2\x1c.ringfleet.peer.v1.DirectionR\tdirection\x12\x1d\n" +
+	"\n" +
+	"is_address\x18\x15 \x01(\bR\tisAddress\x12\x12\n" +
+	"\x04ring\x18\x16 \x03(\fR\x04ring\x12\x1d\n" +
+	"\n" +
+	"places_key\x18\x17 \x01(\fR\tplacesKey\x12\x1d\n" +
+	"\n" +
+	"places_max\x18\x18 \x01(\x03R\tplacesMax\"x\n" +
 	"\fNodeResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\rR\x04code\x12\x18\n" +
@@ -9874,7 +10221,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\texpire_us\x18\x02 \x01(\x03R\bexpireUs\x12(\n" +
 	"\x10accept_window_us\x18\x03 \x01(\x03R\x0eacceptWindowUs\x12\x19\n" +
 	"\bgrace_us\x18\x04 \x01(\x03R\agraceUs\x12\x1b\n" +
-	"\tlinger_us\x18\x05 \x01(\x03R\blingerUs\"\xaa\x04\n" +
+	"\tlinger_us\x18\x05 \x01(\x03R\blingerUs\"\xe6\x04\n" +
 	"\x05Terms\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12\x16\n" +
 	"\x06caller\x18\x02 \x01(\tR\x06caller\x12#\n" +
@@ -9898,7 +10245,34 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\n" +
 	"call_group\x18\x0f \x01(\fR\tcallGroup\x12.\n" +
 	"\x05adder\x18\x10 \x01(\v2\x18.ringfleet.peer.v1.AdderR\x05adder\x12\x10\n" +
-	"\x03tag\x18\x11 \x01(\tR\x03tag\"\xeb\x01\n" +
+	"\x03tag\x18\x11 \x01(\tR\x03tag\x12:\n" +
+	"\tdirection\x18\x14 \x01(\v2\x1c.ringfleet.peer.v1.DirectionR\tdirection\"\xf0\x01\n" +
+	"\tDirection\x12\x18\n" +
+	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x1f\n" +
+	"\vcaller_name\x18\x02 \x01(\tR\n" +
+	"callerName\x12%\n" +
+	"\x0ecaller_picture\x18\x03 \x01(\tR\rcallerPicture\x12\x1f\n" +
+	"\vcallee_name\x18\x04 \x01(\tR\n" +
+	"calleeName\x12%\n" +
+	"\x0ecallee_picture\x18\x05 \x01(\tR\rcalleePicture\x12\x1d\n" +
+	"\n" +
+	"relay_only\x18\x06 \x01(\bR\trelayOnly\x12\x1a\n" +
+	"\bwakeable\x18\a \x01(\bR\bwakeable\"\xe0\x02\n" +
+	"\x05Grant\x12#\n" +
+	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12\x18\n" +
+	"\acallees\x18\x02 \x01(\fR\acallees\x12\x12\n" +
+	"\x04salt\x18\x03 \x01(\fR\x04salt\x12\x1e\n" +
+	"\vasked_at_ms\x18\x04 \x01(\x03R\taskedAtMs\x12\"\n" +
+	"\rexpires_at_ms\x18\x05 \x01(\x03R\vexpiresAtMs\x12:\n" +
+	"\tdirection\x18\x06 \x01(\v2\x1c.ringfleet.peer.v1.DirectionR\tdirection\x12\x1e\n" +
+	"\vmax_talk_ns\x18\a \x01(\x03R\tmaxTalkNs\x12\x10\n" +
+	"\x03tag\x18\b \x01(\tR\x03tag\x12\x1d\n" +
+	"\n" +
+	"places_key\x18\t \x01(\fR\tplacesKey\x12\x1d\n" +
+	"\n" +
+	"places_max\x18\n" +
+	" \x01(\x03R\tplacesMax\x12\x14\n" +
+	"\x05terms\x18\v \x01(\fR\x05terms\"\xeb\x01\n" +
 	"\x05Adder\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x1a\n" +
 	"\btransfer\x18\x02 \x01(\bR\btransfer\x12\x1c\n" +
@@ -9981,7 +10355,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x06device\x18\x01 \x01(\v2\x1d.ringfleet.peer.v1.DeviceNameR\x06device\x12\x12\n" +
 	"\x04conn\x18\x02 \x01(\x04R\x04conn\x12\x1b\n" +
 	"\tcancel_id\x18\x03 \x01(\fR\bcancelId\"\x10\n" +
-	"\x0eSayForResponse\"\xee\x06\n" +
+	"\x0eSayForResponse\"\x84\a\n" +
 	"\tAgentCall\x12\x16\n" +
 	"\x06caller\x18\x01 \x01(\tR\x06caller\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
@@ -10016,7 +10390,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"call_group\x18\x1a \x01(\fR\tcallGroup\x12.\n" +
 	"\x05adder\x18\x1b \x01(\v2\x18.ringfleet.peer.v1.AdderR\x05adder\x12#\n" +
 	"\runused_epochs\x18\x1c \x01(\x04R\funusedEpochs\x12\x10\n" +
-	"\x03tag\x18\x1d \x01(\tR\x03tag\"\x94\x02\n" +
+	"\x03tag\x18\x1d \x01(\tR\x03tag\x12\x14\n" +
+	"\x05grant\x18( \x01(\tR\x05grant\"\xd0\x02\n" +
 	"\x0fAgentInvitation\x12\x16\n" +
 	"\x06callee\x18\x01 \x01(\tR\x06callee\x12\x14\n" +
 	"\x05round\x18\x02 \x01(\rR\x05round\x12\x14\n" +
@@ -10026,7 +10401,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x06cancel\x18\x06 \x01(\rR\x06cancel\x12(\n" +
 	"\x10max_talk_seconds\x18\a \x01(\rR\x0emaxTalkSeconds\x12(\n" +
 	"\x10max_stay_seconds\x18\b \x01(\rR\x0emaxStaySeconds\x12\x10\n" +
-	"\x03tag\x18\t \x01(\tR\x03tag\"\xb0\x01\n" +
+	"\x03tag\x18\t \x01(\tR\x03tag\x12:\n" +
+	"\tdirection\x18\x14 \x01(\v2\x1c.ringfleet.peer.v1.DirectionR\tdirection\"\xb0\x01\n" +
 	"\rAnswerRequest\x12\x16\n" +
 	"\x06caller\x18\x01 \x01(\tR\x06caller\x12\x16\n" +
 	"\x06callee\x18\x02 \x01(\tR\x06callee\x12#\n" +
@@ -10041,7 +10417,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\fDeletedCalls\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x10\n" +
 	"\x03ids\x18\x02 \x03(\tR\x03ids\x12\x19\n" +
-	"\buntil_ms\x18\x03 \x01(\x03R\auntilMs\"\x83\a\n" +
+	"\buntil_ms\x18\x03 \x01(\x03R\auntilMs\"\x9d\a\n" +
 	"\x11RememberedOutcome\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12+\n" +
 	"\x04side\x18\x02 \x01(\x0e2\x17.ringfleet.peer.v1.SideR\x04side\x12\x16\n" +
@@ -10075,7 +10451,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x04team\x18\x18 \x01(\bR\x04team\x12\x17\n" +
 	"\acall_id\x18\x19 \x01(\fR\x06callId\x12=\n" +
 	"\amembers\x18\x1a \x03(\v2#.ringfleet.peer.v1.RememberedMemberR\amembers\x12\x10\n" +
-	"\x03tag\x18\x1b \x01(\tR\x03tagB\n" +
+	"\x03tag\x18\x1b \x01(\tR\x03tag\x12\x18\n" +
+	"\aaddress\x18\x1c \x01(\tR\aaddressB\n" +
 	"\n" +
 	"\b_sent_us\":\n" +
 	"\x10RememberedMember\x12\x12\n" +
@@ -10085,7 +10462,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x17\n" +
 	"\acall_id\x18\x02 \x01(\fR\x06callId\x12\x12\n" +
 	"\x04stay\x18\x03 \x01(\x04R\x04stay\"\x10\n" +
-	"\x0eCallEntryHeard\"\xdc\x0e\n" +
+	"\x0eCallEntryHeard\"\xf6\x0e\n" +
 	"\x05Event\x120\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1c.ringfleet.peer.v1.EventKindR\x04kind\x12#\n" +
 	"\rinvitation_id\x18\x02 \x01(\fR\finvitationId\x12\x13\n" +
@@ -10153,7 +10530,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\rreturn_reason\x184 \x01(\tR\freturnReason\x12\x16\n" +
 	"\x06serial\x185 \x01(\x04R\x06serial\x12\x18\n" +
 	"\abacking\x186 \x01(\rR\abacking\x12\x10\n" +
-	"\x03tag\x187 \x01(\tR\x03tagB\x12\n" +
+	"\x03tag\x187 \x01(\tR\x03tag\x12\x18\n" +
+	"\aaddress\x188 \x01(\tR\aaddressB\x12\n" +
 	"\x10_caller_media_usB\x12\n" +
 	"\x10_callee_media_us\"\x9e\x02\n" +
 	"\vEventCallee\x12#\n" +
@@ -10561,7 +10939,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\n" +
 	"logged_out\x18\x04 \x01(\bR\tloggedOut\x12\x12\n" +
 	"\x04text\x18\x05 \x01(\tR\x04text\x12\x15\n" +
-	"\x06age_us\x18\x06 \x01(\x03R\x05ageUs\"\x9a\x05\n" +
+	"\x06age_us\x18\x06 \x01(\x03R\x05ageUs\"\xcf\x05\n" +
 	"\bCallSeat\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x15\n" +
 	"\x06leg_id\x18\x02 \x01(\rR\x05legId\x12\x12\n" +
@@ -10592,7 +10970,10 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"microphone\x12\x18\n" +
 	"\aquality\x18\x17 \x01(\fR\aquality\x12-\n" +
 	"\x12microphone_silence\x18\x18 \x01(\rR\x11microphoneSilence\x12!\n" +
-	"\freports_stop\x18\x19 \x01(\bR\vreportsStop\"n\n" +
+	"\freports_stop\x18\x19 \x01(\bR\vreportsStop\x12\x14\n" +
+	"\x05named\x18\x1e \x01(\bR\x05named\x12\x1d\n" +
+	"\n" +
+	"relay_only\x18\x1f \x01(\bR\trelayOnly\"n\n" +
 	"\rStandingLimit\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x122\n" +
 	"\x05limit\x18\x02 \x01(\v2\x1c.ringfleet.peer.v1.CallLimitR\x05limit\x12\x15\n" +
@@ -10611,7 +10992,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x03end\x18\x02 \x01(\v2\x19.ringfleet.peer.v1.LegEndR\x03end\x12\x12\n" +
 	"\x04stay\x18\x03 \x01(\x04R\x04stay\x12\x18\n" +
 	"\aremoved\x18\x04 \x01(\bR\aremoved\x12\x1c\n" +
-	"\teverybody\x18\x05 \x01(\bR\teverybody\"\x9d\x03\n" +
+	"\teverybody\x18\x05 \x01(\bR\teverybody\"\xbc\x03\n" +
 	"\tCallGroup\x12\x17\n" +
 	"\acall_id\x18\x01 \x01(\fR\x06callId\x12\x16\n" +
 	"\x06caller\x18\x02 \x01(\tR\x06caller\x12\x16\n" +
@@ -10628,7 +11009,9 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	" \x01(\bR\arebuilt\x12\"\n" +
 	"\fobservations\x18\v \x01(\fR\fobservations\x12\x16\n" +
 	"\x06serial\x18\f \x01(\x04R\x06serial\x12\x10\n" +
-	"\x03tag\x18\r \x01(\tR\x03tag\"\xdc\x05\n" +
+	"\x03tag\x18\r \x01(\tR\x03tag\x12\x1d\n" +
+	"\n" +
+	"relay_only\x18\x14 \x01(\bR\trelayOnly\"\xdc\x05\n" +
 	"\n" +
 	"CallMember\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x12\n" +
@@ -10782,7 +11165,7 @@ func file_ringfleet_peer_v1_peer_proto_rawDescGZIP() []byte {
 }
 
 var file_ringfleet_peer_v1_peer_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
-var file_ringfleet_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 91)
+var file_ringfleet_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 93)
 var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(Kind)(0),                  // 0: ringfleet.peer.v1.Kind
 	(LocalState)(0),            // 1: ringfleet.peer.v1.LocalState
@@ -10805,188 +11188,194 @@ var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(*NodeResponse)(nil),       // 18: ringfleet.peer.v1.NodeResponse
 	(*Timers)(nil),             // 19: ringfleet.peer.v1.Timers
 	(*Terms)(nil),              // 20: ringfleet.peer.v1.Terms
-	(*Adder)(nil),              // 21: ringfleet.peer.v1.Adder
-	(*Outcomes)(nil),           // 22: ringfleet.peer.v1.Outcomes
-	(*TakeEventsRequest)(nil),  // 23: ringfleet.peer.v1.TakeEventsRequest
-	(*TakeEventsResponse)(nil), // 24: ringfleet.peer.v1.TakeEventsResponse
-	(*StatusRequest)(nil),      // 25: ringfleet.peer.v1.StatusRequest
-	(*StatusResponse)(nil),     // 26: ringfleet.peer.v1.StatusResponse
-	(*PresenceRequest)(nil),    // 27: ringfleet.peer.v1.PresenceRequest
-	(*PresenceResponse)(nil),   // 28: ringfleet.peer.v1.PresenceResponse
-	(*ActivityList)(nil),       // 29: ringfleet.peer.v1.ActivityList
-	(*UserActivity)(nil),       // 30: ringfleet.peer.v1.UserActivity
-	(*ActivityDevice)(nil),     // 31: ringfleet.peer.v1.ActivityDevice
-	(*HomeLookRequest)(nil),    // 32: ringfleet.peer.v1.HomeLookRequest
-	(*HomeLookResponse)(nil),   // 33: ringfleet.peer.v1.HomeLookResponse
-	(*KnownDevice)(nil),        // 34: ringfleet.peer.v1.KnownDevice
-	(*KnownInvitation)(nil),    // 35: ringfleet.peer.v1.KnownInvitation
-	(*SayForRequest)(nil),      // 36: ringfleet.peer.v1.SayForRequest
-	(*SayForResponse)(nil),     // 37: ringfleet.peer.v1.SayForResponse
-	(*AgentCall)(nil),          // 38: ringfleet.peer.v1.AgentCall
-	(*AgentInvitation)(nil),    // 39: ringfleet.peer.v1.AgentInvitation
-	(*AnswerRequest)(nil),      // 40: ringfleet.peer.v1.AnswerRequest
-	(*AnswerResponse)(nil),     // 41: ringfleet.peer.v1.AnswerResponse
-	(*SeenMark)(nil),           // 42: ringfleet.peer.v1.SeenMark
-	(*DeletedCalls)(nil),       // 43: ringfleet.peer.v1.DeletedCalls
-	(*RememberedOutcome)(nil),  // 44: ringfleet.peer.v1.RememberedOutcome
-	(*RememberedMember)(nil),   // 45: ringfleet.peer.v1.RememberedMember
-	(*CallEntry)(nil),          // 46: ringfleet.peer.v1.CallEntry
-	(*CallEntryHeard)(nil),     // 47: ringfleet.peer.v1.CallEntryHeard
-	(*Event)(nil),              // 48: ringfleet.peer.v1.Event
-	(*EventCallee)(nil),        // 49: ringfleet.peer.v1.EventCallee
-	(*EventCall)(nil),          // 50: ringfleet.peer.v1.EventCall
-	(*EventMember)(nil),        // 51: ringfleet.peer.v1.EventMember
-	(*Replicas)(nil),           // 52: ringfleet.peer.v1.Replicas
-	(*ReplicaEntry)(nil),       // 53: ringfleet.peer.v1.ReplicaEntry
-	(*ReplicaAck)(nil),         // 54: ringfleet.peer.v1.ReplicaAck
-	(*NodeMeta)(nil),           // 55: ringfleet.peer.v1.NodeMeta
-	(*GossipMessage)(nil),      // 56: ringfleet.peer.v1.GossipMessage
-	(*Ping)(nil),               // 57: ringfleet.peer.v1.Ping
-	(*Pong)(nil),               // 58: ringfleet.peer.v1.Pong
-	(*Connections)(nil),        // 59: ringfleet.peer.v1.Connections
-	(*Probe)(nil),              // 60: ringfleet.peer.v1.Probe
-	(*ProbeAnswer)(nil),        // 61: ringfleet.peer.v1.ProbeAnswer
-	(*Hello)(nil),              // 62: ringfleet.peer.v1.Hello
-	(*HelloAnswer)(nil),        // 63: ringfleet.peer.v1.HelloAnswer
-	(*HomeMessage)(nil),        // 64: ringfleet.peer.v1.HomeMessage
-	(*HomeAddress)(nil),        // 65: ringfleet.peer.v1.HomeAddress
-	(*Member)(nil),             // 66: ringfleet.peer.v1.Member
-	(*DeviceName)(nil),         // 67: ringfleet.peer.v1.DeviceName
-	(*Place)(nil),              // 68: ringfleet.peer.v1.Place
-	(*Register)(nil),           // 69: ringfleet.peer.v1.Register
-	(*Registered)(nil),         // 70: ringfleet.peer.v1.Registered
-	(*Sync)(nil),               // 71: ringfleet.peer.v1.Sync
-	(*Facts)(nil),              // 72: ringfleet.peer.v1.Facts
-	(*Recipient)(nil),          // 73: ringfleet.peer.v1.Recipient
-	(*Decision)(nil),           // 74: ringfleet.peer.v1.Decision
-	(*CallEnvelope)(nil),       // 75: ringfleet.peer.v1.CallEnvelope
-	(*LegSync)(nil),            // 76: ringfleet.peer.v1.LegSync
-	(*LegEnd)(nil),             // 77: ringfleet.peer.v1.LegEnd
-	(*CallText)(nil),           // 78: ringfleet.peer.v1.CallText
-	(*PeerText)(nil),           // 79: ringfleet.peer.v1.PeerText
-	(*PeerTextReceipt)(nil),    // 80: ringfleet.peer.v1.PeerTextReceipt
-	(*DeviceCallsRequest)(nil), // 81: ringfleet.peer.v1.DeviceCallsRequest
-	(*StopInvitation)(nil),     // 82: ringfleet.peer.v1.StopInvitation
-	(*StoppedInvitation)(nil),  // 83: ringfleet.peer.v1.StoppedInvitation
-	(*EndQuery)(nil),           // 84: ringfleet.peer.v1.EndQuery
-	(*FoundEnd)(nil),           // 85: ringfleet.peer.v1.FoundEnd
-	(*RingReminder)(nil),       // 86: ringfleet.peer.v1.RingReminder
-	(*DeviceAdd)(nil),          // 87: ringfleet.peer.v1.DeviceAdd
-	(*PreparedAdd)(nil),        // 88: ringfleet.peer.v1.PreparedAdd
-	(*StandingOrder)(nil),      // 89: ringfleet.peer.v1.StandingOrder
-	(*CallSeat)(nil),           // 90: ringfleet.peer.v1.CallSeat
-	(*StandingLimit)(nil),      // 91: ringfleet.peer.v1.StandingLimit
-	(*StandingLogout)(nil),     // 92: ringfleet.peer.v1.StandingLogout
-	(*CallLimit)(nil),          // 93: ringfleet.peer.v1.CallLimit
-	(*CallOrder)(nil),          // 94: ringfleet.peer.v1.CallOrder
-	(*CallGroup)(nil),          // 95: ringfleet.peer.v1.CallGroup
-	(*CallMember)(nil),         // 96: ringfleet.peer.v1.CallMember
-	(*CallTally)(nil),          // 97: ringfleet.peer.v1.CallTally
-	(*CallGuest)(nil),          // 98: ringfleet.peer.v1.CallGuest
-	(*CallClaim)(nil),          // 99: ringfleet.peer.v1.CallClaim
-	(*ClaimQuery)(nil),         // 100: ringfleet.peer.v1.ClaimQuery
-	(*CallListing)(nil),        // 101: ringfleet.peer.v1.CallListing
+	(*Direction)(nil),          // 21: ringfleet.peer.v1.Direction
+	(*Grant)(nil),              // 22: ringfleet.peer.v1.Grant
+	(*Adder)(nil),              // 23: ringfleet.peer.v1.Adder
+	(*Outcomes)(nil),           // 24: ringfleet.peer.v1.Outcomes
+	(*TakeEventsRequest)(nil),  // 25: ringfleet.peer.v1.TakeEventsRequest
+	(*TakeEventsResponse)(nil), // 26: ringfleet.peer.v1.TakeEventsResponse
+	(*StatusRequest)(nil),      // 27: ringfleet.peer.v1.StatusRequest
+	(*StatusResponse)(nil),     // 28: ringfleet.peer.v1.StatusResponse
+	(*PresenceRequest)(nil),    // 29: ringfleet.peer.v1.PresenceRequest
+	(*PresenceResponse)(nil),   // 30: ringfleet.peer.v1.PresenceResponse
+	(*ActivityList)(nil),       // 31: ringfleet.peer.v1.ActivityList
+	(*UserActivity)(nil),       // 32: ringfleet.peer.v1.UserActivity
+	(*ActivityDevice)(nil),     // 33: ringfleet.peer.v1.ActivityDevice
+	(*HomeLookRequest)(nil),    // 34: ringfleet.peer.v1.HomeLookRequest
+	(*HomeLookResponse)(nil),   // 35: ringfleet.peer.v1.HomeLookResponse
+	(*KnownDevice)(nil),        // 36: ringfleet.peer.v1.KnownDevice
+	(*KnownInvitation)(nil),    // 37: ringfleet.peer.v1.KnownInvitation
+	(*SayForRequest)(nil),      // 38: ringfleet.peer.v1.SayForRequest
+	(*SayForResponse)(nil),     // 39: ringfleet.peer.v1.SayForResponse
+	(*AgentCall)(nil),          // 40: ringfleet.peer.v1.AgentCall
+	(*AgentInvitation)(nil),    // 41: ringfleet.peer.v1.AgentInvitation
+	(*AnswerRequest)(nil),      // 42: ringfleet.peer.v1.AnswerRequest
+	(*AnswerResponse)(nil),     // 43: ringfleet.peer.v1.AnswerResponse
+	(*SeenMark)(nil),           // 44: ringfleet.peer.v1.SeenMark
+	(*DeletedCalls)(nil),       // 45: ringfleet.peer.v1.DeletedCalls
+	(*RememberedOutcome)(nil),  // 46: ringfleet.peer.v1.RememberedOutcome
+	(*RememberedMember)(nil),   // 47: ringfleet.peer.v1.RememberedMember
+	(*CallEntry)(nil),          // 48: ringfleet.peer.v1.CallEntry
+	(*CallEntryHeard)(nil),     // 49: ringfleet.peer.v1.CallEntryHeard
+	(*Event)(nil),              // 50: ringfleet.peer.v1.Event
+	(*EventCallee)(nil),        // 51: ringfleet.peer.v1.EventCallee
+	(*EventCall)(nil),          // 52: ringfleet.peer.v1.EventCall
+	(*EventMember)(nil),        // 53: ringfleet.peer.v1.EventMember
+	(*Replicas)(nil),           // 54: ringfleet.peer.v1.Replicas
+	(*ReplicaEntry)(nil),       // 55: ringfleet.peer.v1.ReplicaEntry
+	(*ReplicaAck)(nil),         // 56: ringfleet.peer.v1.ReplicaAck
+	(*NodeMeta)(nil),           // 57: ringfleet.peer.v1.NodeMeta
+	(*GossipMessage)(nil),      // 58: ringfleet.peer.v1.GossipMessage
+	(*Ping)(nil),               // 59: ringfleet.peer.v1.Ping
+	(*Pong)(nil),               // 60: ringfleet.peer.v1.Pong
+	(*Connections)(nil),        // 61: ringfleet.peer.v1.Connections
+	(*Probe)(nil),              // 62: ringfleet.peer.v1.Probe
+	(*ProbeAnswer)(nil),        // 63: ringfleet.peer.v1.ProbeAnswer
+	(*Hello)(nil),              // 64: ringfleet.peer.v1.Hello
+	(*HelloAnswer)(nil),        // 65: ringfleet.peer.v1.HelloAnswer
+	(*HomeMessage)(nil),        // 66: ringfleet.peer.v1.HomeMessage
+	(*HomeAddress)(nil),        // 67: ringfleet.peer.v1.HomeAddress
+	(*Member)(nil),             // 68: ringfleet.peer.v1.Member
+	(*DeviceName)(nil),         // 69: ringfleet.peer.v1.DeviceName
+	(*Place)(nil),              // 70: ringfleet.peer.v1.Place
+	(*Register)(nil),           // 71: ringfleet.peer.v1.Register
+	(*Registered)(nil),         // 72: ringfleet.peer.v1.Registered
+	(*Sync)(nil),               // 73: ringfleet.peer.v1.Sync
+	(*Facts)(nil),              // 74: ringfleet.peer.v1.Facts
+	(*Recipient)(nil),          // 75: ringfleet.peer.v1.Recipient
+	(*Decision)(nil),           // 76: ringfleet.peer.v1.Decision
+	(*CallEnvelope)(nil),       // 77: ringfleet.peer.v1.CallEnvelope
+	(*LegSync)(nil),            // 78: ringfleet.peer.v1.LegSync
+	(*LegEnd)(nil),             // 79: ringfleet.peer.v1.LegEnd
+	(*CallText)(nil),           // 80: ringfleet.peer.v1.CallText
+	(*PeerText)(nil),           // 81: ringfleet.peer.v1.PeerText
+	(*PeerTextReceipt)(nil),    // 82: ringfleet.peer.v1.PeerTextReceipt
+	(*DeviceCallsRequest)(nil), // 83: ringfleet.peer.v1.DeviceCallsRequest
+	(*StopInvitation)(nil),     // 84: ringfleet.peer.v1.StopInvitation
+	(*StoppedInvitation)(nil),  // 85: ringfleet.peer.v1.StoppedInvitation
+	(*EndQuery)(nil),           // 86: ringfleet.peer.v1.EndQuery
+	(*FoundEnd)(nil),           // 87: ringfleet.peer.v1.FoundEnd
+	(*RingReminder)(nil),       // 88: ringfleet.peer.v1.RingReminder
+	(*DeviceAdd)(nil),          // 89: ringfleet.peer.v1.DeviceAdd
+	(*PreparedAdd)(nil),        // 90: ringfleet.peer.v1.PreparedAdd
+	(*StandingOrder)(nil),      // 91: ringfleet.peer.v1.StandingOrder
+	(*CallSeat)(nil),           // 92: ringfleet.peer.v1.CallSeat
+	(*StandingLimit)(nil),      // 93: ringfleet.peer.v1.StandingLimit
+	(*StandingLogout)(nil),     // 94: ringfleet.peer.v1.StandingLogout
+	(*CallLimit)(nil),          // 95: ringfleet.peer.v1.CallLimit
+	(*CallOrder)(nil),          // 96: ringfleet.peer.v1.CallOrder
+	(*CallGroup)(nil),          // 97: ringfleet.peer.v1.CallGroup
+	(*CallMember)(nil),         // 98: ringfleet.peer.v1.CallMember
+	(*CallTally)(nil),          // 99: ringfleet.peer.v1.CallTally
+	(*CallGuest)(nil),          // 100: ringfleet.peer.v1.CallGuest
+	(*CallClaim)(nil),          // 101: ringfleet.peer.v1.CallClaim
+	(*ClaimQuery)(nil),         // 102: ringfleet.peer.v1.ClaimQuery
+	(*CallListing)(nil),        // 103: ringfleet.peer.v1.CallListing
 }
 var file_ringfleet_peer_v1_peer_proto_depIdxs = []int32{
 	0,   // 0: ringfleet.peer.v1.Envelope.kind:type_name -> ringfleet.peer.v1.Kind
-	66,  // 1: ringfleet.peer.v1.Mark.from:type_name -> ringfleet.peer.v1.Member
-	66,  // 2: ringfleet.peer.v1.Lease.from:type_name -> ringfleet.peer.v1.Member
+	68,  // 1: ringfleet.peer.v1.Mark.from:type_name -> ringfleet.peer.v1.Member
+	68,  // 2: ringfleet.peer.v1.Lease.from:type_name -> ringfleet.peer.v1.Member
 	14,  // 3: ringfleet.peer.v1.Lease.revocations:type_name -> ringfleet.peer.v1.Revocation
-	19,  // 4: ringfleet.peer.v1.Terms.timers:type_name -> ringfleet.peer.v1.Timers
-	21,  // 5: ringfleet.peer.v1.Terms.adder:type_name -> ringfleet.peer.v1.Adder
-	44,  // 6: ringfleet.peer.v1.Outcomes.outcomes:type_name -> ringfleet.peer.v1.RememberedOutcome
-	48,  // 7: ringfleet.peer.v1.TakeEventsRequest.events:type_name -> ringfleet.peer.v1.Event
-	30,  // 8: ringfleet.peer.v1.ActivityList.users:type_name -> ringfleet.peer.v1.UserActivity
-	31,  // 9: ringfleet.peer.v1.UserActivity.devices:type_name -> ringfleet.peer.v1.ActivityDevice
-	67,  // 10: ringfleet.peer.v1.HomeLookRequest.device:type_name -> ringfleet.peer.v1.DeviceName
-	34,  // 11: ringfleet.peer.v1.HomeLookResponse.devices:type_name -> ringfleet.peer.v1.KnownDevice
-	35,  // 12: ringfleet.peer.v1.HomeLookResponse.invitations:type_name -> ringfleet.peer.v1.KnownInvitation
-	20,  // 13: ringfleet.peer.v1.KnownInvitation.terms:type_name -> ringfleet.peer.v1.Terms
-	4,   // 14: ringfleet.peer.v1.KnownInvitation.stage:type_name -> ringfleet.peer.v1.Stage
-	5,   // 15: ringfleet.peer.v1.KnownInvitation.outcome:type_name -> ringfleet.peer.v1.Outcome
-	67,  // 16: ringfleet.peer.v1.SayForRequest.device:type_name -> ringfleet.peer.v1.DeviceName
-	39,  // 17: ringfleet.peer.v1.AgentCall.invitations:type_name -> ringfleet.peer.v1.AgentInvitation
-	21,  // 18: ringfleet.peer.v1.AgentCall.adder:type_name -> ringfleet.peer.v1.Adder
-	6,   // 19: ringfleet.peer.v1.RememberedOutcome.side:type_name -> ringfleet.peer.v1.Side
-	5,   // 20: ringfleet.peer.v1.RememberedOutcome.outcome:type_name -> ringfleet.peer.v1.Outcome
-	1,   // 21: ringfleet.peer.v1.RememberedOutcome.local:type_name -> ringfleet.peer.v1.LocalState
-	45,  // 22: ringfleet.peer.v1.RememberedOutcome.members:type_name -> ringfleet.peer.v1.RememberedMember
-	7,   // 23: ringfleet.peer.v1.Event.kind:type_name -> ringfleet.peer.v1.EventKind
-	2,   // 24: ringfleet.peer.v1.Event.remote:type_name -> ringfleet.peer.v1.RemoteState
-	5,   // 25: ringfleet.peer.v1.Event.outcome:type_name -> ringfleet.peer.v1.Outcome
-	1,   // 26: ringfleet.peer.v1.Event.local:type_name -> ringfleet.peer.v1.LocalState
-	77,  // 27: ringfleet.peer.v1.Event.call_end:type_name -> ringfleet.peer.v1.LegEnd
-	50,  // 28: ringfleet.peer.v1.Event.group_call:type_name -> ringfleet.peer.v1.EventCall
-	51,  // 29: ringfleet.peer.v1.Event.member:type_name -> ringfleet.peer.v1.EventMember
-	49,  // 30: ringfleet.peer.v1.Event.callees:type_name -> ringfleet.peer.v1.EventCallee
-	5,   // 31: ringfleet.peer.v1.EventCallee.outcome:type_name -> ringfleet.peer.v1.Outcome
-	1,   // 32: ringfleet.peer.v1.EventCallee.local:type_name -> ringfleet.peer.v1.LocalState
-	53,  // 33: ringfleet.peer.v1.Replicas.entries:type_name -> ringfleet.peer.v1.ReplicaEntry
-	54,  // 34: ringfleet.peer.v1.Replicas.acks:type_name -> ringfleet.peer.v1.ReplicaAck
-	8,   // 35: ringfleet.peer.v1.NodeMeta.lifecycle:type_name -> ringfleet.peer.v1.Lifecycle
-	60,  // 36: ringfleet.peer.v1.GossipMessage.probe:type_name -> ringfleet.peer.v1.Probe
-	61,  // 37: ringfleet.peer.v1.GossipMessage.probe_answer:type_name -> ringfleet.peer.v1.ProbeAnswer
-	59,  // 38: ringfleet.peer.v1.GossipMessage.connections:type_name -> ringfleet.peer.v1.Connections
-	57,  // 39: ringfleet.peer.v1.GossipMessage.ping:type_name -> ringfleet.peer.v1.Ping
-	58,  // 40: ringfleet.peer.v1.GossipMessage.pong:type_name -> ringfleet.peer.v1.Pong
-	9,   // 41: ringfleet.peer.v1.HelloAnswer.refusal:type_name -> ringfleet.peer.v1.Refusal
-	65,  // 42: ringfleet.peer.v1.HomeMessage.from:type_name -> ringfleet.peer.v1.HomeAddress
-	65,  // 43: ringfleet.peer.v1.HomeMessage.to:type_name -> ringfleet.peer.v1.HomeAddress
-	10,  // 44: ringfleet.peer.v1.HomeMessage.route:type_name -> ringfleet.peer.v1.HomeRoute
-	69,  // 45: ringfleet.peer.v1.HomeMessage.register:type_name -> ringfleet.peer.v1.Register
-	70,  // 46: ringfleet.peer.v1.HomeMessage.registered:type_name -> ringfleet.peer.v1.Registered
-	71,  // 47: ringfleet.peer.v1.HomeMessage.sync:type_name -> ringfleet.peer.v1.Sync
-	66,  // 48: ringfleet.peer.v1.HomeAddress.node:type_name -> ringfleet.peer.v1.Member
-	67,  // 49: ringfleet.peer.v1.HomeAddress.device:type_name -> ringfleet.peer.v1.DeviceName
-	66,  // 50: ringfleet.peer.v1.Place.node:type_name -> ringfleet.peer.v1.Member
-	68,  // 51: ringfleet.peer.v1.Register.place:type_name -> ringfleet.peer.v1.Place
-	68,  // 52: ringfleet.peer.v1.Registered.place:type_name -> ringfleet.peer.v1.Place
-	6,   // 53: ringfleet.peer.v1.Sync.side:type_name -> ringfleet.peer.v1.Side
-	72,  // 54: ringfleet.peer.v1.Sync.facts:type_name -> ringfleet.peer.v1.Facts
-	20,  // 55: ringfleet.peer.v1.Facts.invite:type_name -> ringfleet.peer.v1.Terms
-	68,  // 56: ringfleet.peer.v1.Facts.caller:type_name -> ringfleet.peer.v1.Place
-	1,   // 57: ringfleet.peer.v1.Facts.caller_end:type_name -> ringfleet.peer.v1.LocalState
-	73,  // 58: ringfleet.peer.v1.Facts.recipients:type_name -> ringfleet.peer.v1.Recipient
-	74,  // 59: ringfleet.peer.v1.Facts.decision:type_name -> ringfleet.peer.v1.Decision
-	68,  // 60: ringfleet.peer.v1.Recipient.place:type_name -> ringfleet.peer.v1.Place
-	3,   // 61: ringfleet.peer.v1.Recipient.reply:type_name -> ringfleet.peer.v1.Request
-	2,   // 62: ringfleet.peer.v1.Recipient.end:type_name -> ringfleet.peer.v1.RemoteState
-	5,   // 63: ringfleet.peer.v1.Decision.outcome:type_name -> ringfleet.peer.v1.Outcome
-	65,  // 64: ringfleet.peer.v1.CallEnvelope.from:type_name -> ringfleet.peer.v1.HomeAddress
-	65,  // 65: ringfleet.peer.v1.CallEnvelope.to:type_name -> ringfleet.peer.v1.HomeAddress
-	10,  // 66: ringfleet.peer.v1.CallEnvelope.route:type_name -> ringfleet.peer.v1.HomeRoute
-	76,  // 67: ringfleet.peer.v1.CallEnvelope.sync:type_name -> ringfleet.peer.v1.LegSync
-	78,  // 68: ringfleet.peer.v1.CallEnvelope.text:type_name -> ringfleet.peer.v1.CallText
-	79,  // 69: ringfleet.peer.v1.CallEnvelope.peer_text:type_name -> ringfleet.peer.v1.PeerText
-	80,  // 70: ringfleet.peer.v1.CallEnvelope.peer_receipt:type_name -> ringfleet.peer.v1.PeerTextReceipt
-	94,  // 71: ringfleet.peer.v1.CallEnvelope.order:type_name -> ringfleet.peer.v1.CallOrder
-	101, // 72: ringfleet.peer.v1.CallEnvelope.listing:type_name -> ringfleet.peer.v1.CallListing
-	99,  // 73: ringfleet.peer.v1.CallEnvelope.claim:type_name -> ringfleet.peer.v1.CallClaim
-	93,  // 74: ringfleet.peer.v1.CallEnvelope.limit:type_name -> ringfleet.peer.v1.CallLimit
-	6,   // 75: ringfleet.peer.v1.LegSync.side:type_name -> ringfleet.peer.v1.Side
-	77,  // 76: ringfleet.peer.v1.LegSync.end:type_name -> ringfleet.peer.v1.LegEnd
-	90,  // 77: ringfleet.peer.v1.LegSync.own:type_name -> ringfleet.peer.v1.CallSeat
-	90,  // 78: ringfleet.peer.v1.LegSync.yours:type_name -> ringfleet.peer.v1.CallSeat
-	95,  // 79: ringfleet.peer.v1.LegSync.group:type_name -> ringfleet.peer.v1.CallGroup
-	98,  // 80: ringfleet.peer.v1.LegSync.guests:type_name -> ringfleet.peer.v1.CallGuest
-	77,  // 81: ringfleet.peer.v1.LegSync.your_end:type_name -> ringfleet.peer.v1.LegEnd
-	6,   // 82: ringfleet.peer.v1.LegEnd.by:type_name -> ringfleet.peer.v1.Side
-	67,  // 83: ringfleet.peer.v1.DeviceCallsRequest.device:type_name -> ringfleet.peer.v1.DeviceName
-	21,  // 84: ringfleet.peer.v1.DeviceCallsRequest.adder:type_name -> ringfleet.peer.v1.Adder
-	21,  // 85: ringfleet.peer.v1.DeviceAdd.adder:type_name -> ringfleet.peer.v1.Adder
-	93,  // 86: ringfleet.peer.v1.StandingLimit.limit:type_name -> ringfleet.peer.v1.CallLimit
-	77,  // 87: ringfleet.peer.v1.CallOrder.end:type_name -> ringfleet.peer.v1.LegEnd
-	96,  // 88: ringfleet.peer.v1.CallGroup.members:type_name -> ringfleet.peer.v1.CallMember
-	97,  // 89: ringfleet.peer.v1.CallGroup.earlier:type_name -> ringfleet.peer.v1.CallTally
-	97,  // 90: ringfleet.peer.v1.CallMember.earlier:type_name -> ringfleet.peer.v1.CallTally
-	77,  // 91: ringfleet.peer.v1.CallMember.end:type_name -> ringfleet.peer.v1.LegEnd
-	95,  // 92: ringfleet.peer.v1.CallClaim.group:type_name -> ringfleet.peer.v1.CallGroup
-	95,  // 93: ringfleet.peer.v1.CallListing.group:type_name -> ringfleet.peer.v1.CallGroup
-	94,  // [94:94] is the sub-list for method output_type
-	94,  // [94:94] is the sub-list for method input_type
-	94,  // [94:94] is the sub-list for extension type_name
-	94,  // [94:94] is the sub-list for extension extendee
-	0,   // [0:94] is the sub-list for field type_name
+	21,  // 4: ringfleet.peer.v1.HookAnswer.direction:type_name -> ringfleet.peer.v1.Direction
+	19,  // 5: ringfleet.peer.v1.Terms.timers:type_name -> ringfleet.peer.v1.Timers
+	23,  // 6: ringfleet.peer.v1.Terms.adder:type_name -> ringfleet.peer.v1.Adder
+	21,  // 7: ringfleet.peer.v1.Terms.direction:type_name -> ringfleet.peer.v1.Direction
+	21,  // 8: ringfleet.peer.v1.Grant.direction:type_name -> ringfleet.peer.v1.Direction
+	46,  // 9: ringfleet.peer.v1.Outcomes.outcomes:type_name -> ringfleet.peer.v1.RememberedOutcome
+	50,  // 10: ringfleet.peer.v1.TakeEventsRequest.events:type_name -> ringfleet.peer.v1.Event
+	32,  // 11: ringfleet.peer.v1.ActivityList.users:type_name -> ringfleet.peer.v1.UserActivity
+	33,  // 12: ringfleet.peer.v1.UserActivity.devices:type_name -> ringfleet.peer.v1.ActivityDevice
+	69,  // 13: ringfleet.peer.v1.HomeLookRequest.device:type_name -> ringfleet.peer.v1.DeviceName
+	36,  // 14: ringfleet.peer.v1.HomeLookResponse.devices:type_name -> ringfleet.peer.v1.KnownDevice
+	37,  // 15: ringfleet.peer.v1.HomeLookResponse.invitations:type_name -> ringfleet.peer.v1.KnownInvitation
+	20,  // 16: ringfleet.peer.v1.KnownInvitation.terms:type_name -> ringfleet.peer.v1.Terms
+	4,   // 17: ringfleet.peer.v1.KnownInvitation.stage:type_name -> ringfleet.peer.v1.Stage
+	5,   // 18: ringfleet.peer.v1.KnownInvitation.outcome:type_name -> ringfleet.peer.v1.Outcome
+	69,  // 19: ringfleet.peer.v1.SayForRequest.device:type_name -> ringfleet.peer.v1.DeviceName
+	41,  // 20: ringfleet.peer.v1.AgentCall.invitations:type_name -> ringfleet.peer.v1.AgentInvitation
+	23,  // 21: ringfleet.peer.v1.AgentCall.adder:type_name -> ringfleet.peer.v1.Adder
+	21,  // 22: ringfleet.peer.v1.AgentInvitation.direction:type_name -> ringfleet.peer.v1.Direction
+	6,   // 23: ringfleet.peer.v1.RememberedOutcome.side:type_name -> ringfleet.peer.v1.Side
+	5,   // 24: ringfleet.peer.v1.RememberedOutcome.outcome:type_name -> ringfleet.peer.v1.Outcome
+	1,   // 25: ringfleet.peer.v1.RememberedOutcome.local:type_name -> ringfleet.peer.v1.LocalState
+	47,  // 26: ringfleet.peer.v1.RememberedOutcome.members:type_name -> ringfleet.peer.v1.RememberedMember
+	7,   // 27: ringfleet.peer.v1.Event.kind:type_name -> ringfleet.peer.v1.EventKind
+	2,   // 28: ringfleet.peer.v1.Event.remote:type_name -> ringfleet.peer.v1.RemoteState
+	5,   // 29: ringfleet.peer.v1.Event.outcome:type_name -> ringfleet.peer.v1.Outcome
+	1,   // 30: ringfleet.peer.v1.Event.local:type_name -> ringfleet.peer.v1.LocalState
+	79,  // 31: ringfleet.peer.v1.Event.call_end:type_name -> ringfleet.peer.v1.LegEnd
+	52,  // 32: ringfleet.peer.v1.Event.group_call:type_name -> ringfleet.peer.v1.EventCall
+	53,  // 33: ringfleet.peer.v1.Event.member:type_name -> ringfleet.peer.v1.EventMember
+	51,  // 34: ringfleet.peer.v1.Event.callees:type_name -> ringfleet.peer.v1.EventCallee
+	5,   // 35: ringfleet.peer.v1.EventCallee.outcome:type_name -> ringfleet.peer.v1.Outcome
+	1,   // 36: ringfleet.peer.v1.EventCallee.local:type_name -> ringfleet.peer.v1.LocalState
+	55,  // 37: ringfleet.peer.v1.Replicas.entries:type_name -> ringfleet.peer.v1.ReplicaEntry
+	56,  // 38: ringfleet.peer.v1.Replicas.acks:type_name -> ringfleet.peer.v1.ReplicaAck
+	8,   // 39: ringfleet.peer.v1.NodeMeta.lifecycle:type_name -> ringfleet.peer.v1.Lifecycle
+	62,  // 40: ringfleet.peer.v1.GossipMessage.probe:type_name -> ringfleet.peer.v1.Probe
+	63,  // 41: ringfleet.peer.v1.GossipMessage.probe_answer:type_name -> ringfleet.peer.v1.ProbeAnswer
+	61,  // 42: ringfleet.peer.v1.GossipMessage.connections:type_name -> ringfleet.peer.v1.Connections
+	59,  // 43: ringfleet.peer.v1.GossipMessage.ping:type_name -> ringfleet.peer.v1.Ping
+	60,  // 44: ringfleet.peer.v1.GossipMessage.pong:type_name -> ringfleet.peer.v1.Pong
+	9,   // 45: ringfleet.peer.v1.HelloAnswer.refusal:type_name -> ringfleet.peer.v1.Refusal
+	67,  // 46: ringfleet.peer.v1.HomeMessage.from:type_name -> ringfleet.peer.v1.HomeAddress
+	67,  // 47: ringfleet.peer.v1.HomeMessage.to:type_name -> ringfleet.peer.v1.HomeAddress
+	10,  // 48: ringfleet.peer.v1.HomeMessage.route:type_name -> ringfleet.peer.v1.HomeRoute
+	71,  // 49: ringfleet.peer.v1.HomeMessage.register:type_name -> ringfleet.peer.v1.Register
+	72,  // 50: ringfleet.peer.v1.HomeMessage.registered:type_name -> ringfleet.peer.v1.Registered
+	73,  // 51: ringfleet.peer.v1.HomeMessage.sync:type_name -> ringfleet.peer.v1.Sync
+	68,  // 52: ringfleet.peer.v1.HomeAddress.node:type_name -> ringfleet.peer.v1.Member
+	69,  // 53: ringfleet.peer.v1.HomeAddress.device:type_name -> ringfleet.peer.v1.DeviceName
+	68,  // 54: ringfleet.peer.v1.Place.node:type_name -> ringfleet.peer.v1.Member
+	70,  // 55: ringfleet.peer.v1.Register.place:type_name -> ringfleet.peer.v1.Place
+	70,  // 56: ringfleet.peer.v1.Registered.place:type_name -> ringfleet.peer.v1.Place
+	6,   // 57: ringfleet.peer.v1.Sync.side:type_name -> ringfleet.peer.v1.Side
+	74,  // 58: ringfleet.peer.v1.Sync.facts:type_name -> ringfleet.peer.v1.Facts
+	20,  // 59: ringfleet.peer.v1.Facts.invite:type_name -> ringfleet.peer.v1.Terms
+	70,  // 60: ringfleet.peer.v1.Facts.caller:type_name -> ringfleet.peer.v1.Place
+	1,   // 61: ringfleet.peer.v1.Facts.caller_end:type_name -> ringfleet.peer.v1.LocalState
+	75,  // 62: ringfleet.peer.v1.Facts.recipients:type_name -> ringfleet.peer.v1.Recipient
+	76,  // 63: ringfleet.peer.v1.Facts.decision:type_name -> ringfleet.peer.v1.Decision
+	70,  // 64: ringfleet.peer.v1.Recipient.place:type_name -> ringfleet.peer.v1.Place
+	3,   // 65: ringfleet.peer.v1.Recipient.reply:type_name -> ringfleet.peer.v1.Request
+	2,   // 66: ringfleet.peer.v1.Recipient.end:type_name -> ringfleet.peer.v1.RemoteState
+	5,   // 67: ringfleet.peer.v1.Decision.outcome:type_name -> ringfleet.peer.v1.Outcome
+	67,  // 68: ringfleet.peer.v1.CallEnvelope.from:type_name -> ringfleet.peer.v1.HomeAddress
+	67,  // 69: ringfleet.peer.v1.CallEnvelope.to:type_name -> ringfleet.peer.v1.HomeAddress
+	10,  // 70: ringfleet.peer.v1.CallEnvelope.route:type_name -> ringfleet.peer.v1.HomeRoute
+	78,  // 71: ringfleet.peer.v1.CallEnvelope.sync:type_name -> ringfleet.peer.v1.LegSync
+	80,  // 72: ringfleet.peer.v1.CallEnvelope.text:type_name -> ringfleet.peer.v1.CallText
+	81,  // 73: ringfleet.peer.v1.CallEnvelope.peer_text:type_name -> ringfleet.peer.v1.PeerText
+	82,  // 74: ringfleet.peer.v1.CallEnvelope.peer_receipt:type_name -> ringfleet.peer.v1.PeerTextReceipt
+	96,  // 75: ringfleet.peer.v1.CallEnvelope.order:type_name -> ringfleet.peer.v1.CallOrder
+	103, // 76: ringfleet.peer.v1.CallEnvelope.listing:type_name -> ringfleet.peer.v1.CallListing
+	101, // 77: ringfleet.peer.v1.CallEnvelope.claim:type_name -> ringfleet.peer.v1.CallClaim
+	95,  // 78: ringfleet.peer.v1.CallEnvelope.limit:type_name -> ringfleet.peer.v1.CallLimit
+	6,   // 79: ringfleet.peer.v1.LegSync.side:type_name -> ringfleet.peer.v1.Side
+	79,  // 80: ringfleet.peer.v1.LegSync.end:type_name -> ringfleet.peer.v1.LegEnd
+	92,  // 81: ringfleet.peer.v1.LegSync.own:type_name -> ringfleet.peer.v1.CallSeat
+	92,  // 82: ringfleet.peer.v1.LegSync.yours:type_name -> ringfleet.peer.v1.CallSeat
+	97,  // 83: ringfleet.peer.v1.LegSync.group:type_name -> ringfleet.peer.v1.CallGroup
+	100, // 84: ringfleet.peer.v1.LegSync.guests:type_name -> ringfleet.peer.v1.CallGuest
+	79,  // 85: ringfleet.peer.v1.LegSync.your_end:type_name -> ringfleet.peer.v1.LegEnd
+	6,   // 86: ringfleet.peer.v1.LegEnd.by:type_name -> ringfleet.peer.v1.Side
+	69,  // 87: ringfleet.peer.v1.DeviceCallsRequest.device:type_name -> ringfleet.peer.v1.DeviceName
+	23,  // 88: ringfleet.peer.v1.DeviceCallsRequest.adder:type_name -> ringfleet.peer.v1.Adder
+	23,  // 89: ringfleet.peer.v1.DeviceAdd.adder:type_name -> ringfleet.peer.v1.Adder
+	95,  // 90: ringfleet.peer.v1.StandingLimit.limit:type_name -> ringfleet.peer.v1.CallLimit
+	79,  // 91: ringfleet.peer.v1.CallOrder.end:type_name -> ringfleet.peer.v1.LegEnd
+	98,  // 92: ringfleet.peer.v1.CallGroup.members:type_name -> ringfleet.peer.v1.CallMember
+	99,  // 93: ringfleet.peer.v1.CallGroup.earlier:type_name -> ringfleet.peer.v1.CallTally
+	99,  // 94: ringfleet.peer.v1.CallMember.earlier:type_name -> ringfleet.peer.v1.CallTally
+	79,  // 95: ringfleet.peer.v1.CallMember.end:type_name -> ringfleet.peer.v1.LegEnd
+	97,  // 96: ringfleet.peer.v1.CallClaim.group:type_name -> ringfleet.peer.v1.CallGroup
+	97,  // 97: ringfleet.peer.v1.CallListing.group:type_name -> ringfleet.peer.v1.CallGroup
+	98,  // [98:98] is the sub-list for method output_type
+	98,  // [98:98] is the sub-list for method input_type
+	98,  // [98:98] is the sub-list for extension type_name
+	98,  // [98:98] is the sub-list for extension extendee
+	0,   // [0:98] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_peer_v1_peer_proto_init() }
@@ -10994,27 +11383,27 @@ func file_ringfleet_peer_v1_peer_proto_init() {
 	if File_ringfleet_peer_v1_peer_proto != nil {
 		return
 	}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[23].OneofWrappers = []any{}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[24].OneofWrappers = []any{}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[33].OneofWrappers = []any{}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[37].OneofWrappers = []any{}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[40].OneofWrappers = []any{}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[45].OneofWrappers = []any{
+	file_ringfleet_peer_v1_peer_proto_msgTypes[25].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[26].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[35].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[39].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[42].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[47].OneofWrappers = []any{
 		(*GossipMessage_Probe)(nil),
 		(*GossipMessage_ProbeAnswer)(nil),
 		(*GossipMessage_Connections)(nil),
 		(*GossipMessage_Ping)(nil),
 		(*GossipMessage_Pong)(nil),
 	}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[53].OneofWrappers = []any{
+	file_ringfleet_peer_v1_peer_proto_msgTypes[55].OneofWrappers = []any{
 		(*HomeMessage_Register)(nil),
 		(*HomeMessage_Registered)(nil),
 		(*HomeMessage_Sync)(nil),
 	}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[58].OneofWrappers = []any{}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[59].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[60].OneofWrappers = []any{}
 	file_ringfleet_peer_v1_peer_proto_msgTypes[61].OneofWrappers = []any{}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[64].OneofWrappers = []any{
+	file_ringfleet_peer_v1_peer_proto_msgTypes[63].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[66].OneofWrappers = []any{
 		(*CallEnvelope_Sync)(nil),
 		(*CallEnvelope_Text)(nil),
 		(*CallEnvelope_PeerText)(nil),
@@ -11024,14 +11413,14 @@ func file_ringfleet_peer_v1_peer_proto_init() {
 		(*CallEnvelope_Claim)(nil),
 		(*CallEnvelope_Limit)(nil),
 	}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[65].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[67].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringfleet_peer_v1_peer_proto_rawDesc), len(file_ringfleet_peer_v1_peer_proto_rawDesc)),
 			NumEnums:      11,
-			NumMessages:   91,
+			NumMessages:   93,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

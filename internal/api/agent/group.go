@@ -11,6 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/peer/replica/outcomes"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
+	"github.com/ringfleet/ringfleet/internal/wire/inspect"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
@@ -18,6 +19,13 @@ import (
 
 // sendGroup calls several users on behalf of a user in this node's part of the directory.
 func (h *Handlers) sendGroup(ctx context.Context, r *apipb.SendGroupRequest) (*apipb.SendGroupResponse, error) {
+	return h.sendGranted(ctx, r, "")
+}
+
+// sendGranted is sendGroup with the grant of an address, or "".
+func (h *Handlers) sendGranted(
+	ctx context.Context, r *apipb.SendGroupRequest, grant string,
+) (*apipb.SendGroupResponse, error) {
 	caller := invitation.User(r.GetCaller())
 	found, err := h.findGroup(ctx, h.config.Users.Agent, caller, r.GetKey(), r.GetCallees()...)
 	if found != nil || err != nil { // it was sent before
@@ -26,7 +34,7 @@ func (h *Handlers) sendGroup(ctx context.Context, r *apipb.SendGroupRequest) (*a
 	if err := h.checkUnused(ctx, groupKey(r.GetCaller(), r.GetKey()), usersOf(r.GetCallees())...); err != nil {
 		return nil, err
 	}
-	sent, err := h.sendGroupHere(ctx, r)
+	sent, err := h.sendGroupHere(ctx, r, grant)
 	if err != nil {
 		return nil, err
 	}
@@ -35,7 +43,9 @@ func (h *Handlers) sendGroup(ctx context.Context, r *apipb.SendGroupRequest) (*a
 }
 
 // sendGroupHere calls from the caller's device on this node.
-func (h *Handlers) sendGroupHere(ctx context.Context, r *apipb.SendGroupRequest) (*apipb.SendGroupResponse, error) {
+func (h *Handlers) sendGroupHere(
+	ctx context.Context, r *apipb.SendGroupRequest, grant string,
+) (*apipb.SendGroupResponse, error) {
 	c, first, err := h.agents.begin(groupKey(r.GetCaller(), r.GetKey()), func(c *call) {
 		g := c.agent.client.NewGroupInvitation(usersOf(r.GetCallees())...)
 		// These cannot fail before the call is sent.
@@ -48,6 +58,7 @@ func (h *Handlers) sendGroupHere(ctx context.Context, r *apipb.SendGroupRequest)
 			_ = g.SetVideo()
 		}
 		_ = g.SetProfile(invitation.Profile{Name: r.GetCallerName(), Picture: r.GetCallerPicture()})
+		_ = inspect.SetGrant(g, grant)
 		c.group, c.tag = g, r.GetTag()
 	})
 	callees := usersOf(r.GetCallees())

@@ -7,20 +7,22 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/peer/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
-// A node that resumes a ringing call does not ask the hook again. So the record of the call has the time limits and
-// the tags that the hook has given.
+// A node that resumes a ringing call does not ask the hook again. So the record of the call has the time limits, the
+// tags and the directions that the hook has given.
 
 // timeLimits has the limits of each callee who has any. It is not changed after it was made.
 type timeLimits map[invitation.User]timeLimit
 
-// timeLimit has MaxTalk and MaxStay in seconds, and the tag that came with them.
+// timeLimit has MaxTalk and MaxStay in seconds, and the tag and the direction that came with them.
 type timeLimit struct {
 	talk, stay uint32
 	tag        string
+	direction  protocol.Direction
 }
 
 // Decided implements askback.Config.Decided.
@@ -28,7 +30,7 @@ func (h *Handlers) Decided(q *invitation.Question, d invitation.Decision) {
 	seconds := func(limit time.Duration) uint32 {
 		return uint32((min(max(limit, 0), invitation.MaxTimeLimit) + time.Second - 1) / time.Second)
 	}
-	limit := timeLimit{talk: seconds(d.MaxTalk), stay: seconds(d.MaxStay)}
+	limit := timeLimit{talk: seconds(d.MaxTalk), stay: seconds(d.MaxStay), direction: protocol.DirectionOf(&d).OrZero()}
 	if q.Tag == "" && invitation.ValidText(d.Tag, invitation.MaxTag) {
 		limit.tag = d.Tag
 	}
@@ -60,7 +62,7 @@ func (c *call) withTimeLimit(request *protocol.Call) *protocol.Call {
 		return request
 	}
 	send, limit := *request, c.timeLimits()[request.Callee]
-	send.MaxTalkSeconds = limit.talk
+	send.MaxTalkSeconds, send.Direction = limit.talk, limit.direction.OrNil()
 	if send.Adds != nil && limit.stay != 0 {
 		send.Adds = ticket.LimitStay(send.Adds, send.Callee, time.Duration(limit.stay)*time.Second)
 	}
@@ -82,7 +84,10 @@ func (c *call) withTag(request *protocol.Call) *protocol.Call {
 
 func timeLimitsOf(invitations []*peerpb.AgentInvitation) (limits timeLimits) {
 	for _, i := range invitations {
-		if limit := (timeLimit{i.GetMaxTalkSeconds(), i.GetMaxStaySeconds(), i.GetTag()}); limit != (timeLimit{}) {
+		limit := timeLimit{
+			i.GetMaxTalkSeconds(), i.GetMaxStaySeconds(), i.GetTag(), peerwire.DirectionOf(i.GetDirection()).OrZero(),
+		}
+		if limit != (timeLimit{}) {
 			if limits == nil {
 				limits = timeLimits{}
 			}

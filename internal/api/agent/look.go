@@ -110,6 +110,7 @@ func invitationOf(v *protocol.View, now mono.Time) *apipb.Invitation {
 		Stage: apipb.Stage(v.Stage) + 1, LocalState: clientpb.LocalInvitationState(state),
 		LocalError: clientpb.LocalInvitationError(code), Reason: clientpb.Reason(reason), Outcome: apipb.Outcome(v.Outcome),
 		ChannelId: v.Terms.ChannelID, CalleeOffline: v.CalleeOffline, Group: v.Terms.Group, Tag: v.Terms.Tag,
+		Address:    string(v.Terms.Direction.OrZero().Address),
 		CallerName: v.Terms.Profile.Name, CallerPicture: v.Terms.Profile.Picture,
 		CalleeName: v.CalleeProfile.Name, CalleePicture: v.CalleeProfile.Picture,
 		Video: v.Terms.Video, Missed: v.Stage == protocol.Ended && outcomes.MissedView(v), Team: outcomes.IsTeam(v.Terms),
@@ -131,6 +132,7 @@ func outcomeOf(o *outcomes.Outcome) *apipb.Invitation {
 		Reason: clientpb.Reason(o.Reason), Outcome: apipb.Outcome(o.Outcome), ChannelId: o.ChannelID, Group: o.Group,
 		EndedTimeMs: uint64(max(o.Ended/1_000, 0)), RangTimeMs: uint64(max(o.Rang/1_000, 0)),
 		Video: o.Video, Missed: o.Missed(), Team: o.Team, Members: wire.MemberMessages(o.Members()), Tag: o.Tag,
+		Address:    string(o.Address),
 		CallerName: o.CallerProfile.Name, CallerPicture: o.CallerProfile.Picture,
 		CalleeName: o.CalleeProfile.Name, CalleePicture: o.CalleeProfile.Picture,
 	}

@@ -70,13 +70,15 @@ func (r *Record) Caller() invitation.User { return r.key.caller }
 // size returns the approximate size of the encoded record in bytes.
 func (r *Record) size() int {
 	n := 64 + len(r.key.caller) + len(r.key.key) + len(r.call.Content) + len(r.call.ChannelID)
-	n += len(r.call.Profile.Name) + len(r.call.Profile.Picture) + len(r.tag)
+	n += len(r.call.Profile.Name) + len(r.call.Profile.Picture) + len(r.tag) + len(inspect.Grant(r.call))
 	if a := inspect.Addition(r.call); a != nil {
 		n += len(a.Seats)
 	}
 	for i := range r.call.Invitations {
 		n += 16 + len(r.call.Invitations[i].Callee) + len(r.call.Invitations[i].Confirmed)
-		n += len(r.limits[r.call.Invitations[i].Callee].tag)
+		limit := r.limits[r.call.Invitations[i].Callee]
+		caller, callee := limit.direction.Caller, limit.direction.Callee
+		n += len(limit.tag) + len(caller.Name) + len(caller.Picture) + len(callee.Name) + len(callee.Picture)
 	}
 	return n
 }
@@ -121,6 +123,7 @@ func EncodeRecord(r *Record) ([]byte, error) {
 		Adder: peerwire.AdderMessage(protocol.Adder{Device: r.key.device}), UnusedEpochs: r.unusedEpochs,
 		Stamp: call.Stamp, Content: call.Content, ChannelId: call.ChannelID, Important: call.Important, Open: call.Open,
 		Video: call.Video, CallerName: call.Profile.Name, CallerPicture: call.Profile.Picture, Tag: r.tag,
+		Grant:        inspect.Grant(*call),
 		NoResponseUs: t.NoResponse.Microseconds(), ExpireUs: t.Expire.Microseconds(),
 		AcceptWindowUs: t.AcceptWindow.Microseconds(), GraceUs: t.Grace.Microseconds(), LingerUs: t.Linger.Microseconds(),
 	}
@@ -134,6 +137,7 @@ func EncodeRecord(r *Record) ([]byte, error) {
 			Callee: string(i.Callee), Round: uint32(i.Round), State: uint32(i.State), RemainingUs: i.Remaining.Microseconds(),
 			Confirmed: string(i.Confirmed), Cancel: uint32(i.Cancel),
 			MaxTalkSeconds: r.limits[i.Callee].talk, MaxStaySeconds: r.limits[i.Callee].stay, Tag: r.limits[i.Callee].tag,
+			Direction: peerwire.DirectionMessage(r.limits[i.Callee].direction.OrNil()),
 		})
 	}
 	return proto.Marshal(m) //nolint:wrapcheck // the caller adds the table's name
@@ -175,6 +179,7 @@ func DecodeRecord(data []byte) (*Record, error) {
 			Grace: span(m.GetGraceUs()), Linger: span(m.GetLingerUs()),
 		},
 	}
+	r.call = inspect.WithGrant(m.GetGrant(), r.call)
 	for _, i := range m.GetInvitations() {
 		if i.GetState() >= invitation.LocalStates {
 			return nil, errMalformedRecord

@@ -26,10 +26,16 @@ func (h *Handlers) send(ctx context.Context, r *apipb.SendInvitationRequest) (*a
 	if found, err := h.known(ctx, &terms); found != nil || err != nil {
 		return &apipb.SendInvitationResponse{Invitation: found}, err
 	}
+	if found, err := h.knownAddress(ctx, &terms); found != nil || err != nil {
+		return &apipb.SendInvitationResponse{Group: found}, err
+	}
 	if err := h.checkUnused(ctx, callKey{caller: terms.Caller, key: r.GetKey()}); err != nil {
 		return nil, err
 	}
 	out, err := h.sendAdding(ctx, r, nil)
+	if rejection, ok := errors.AsType[addressError](err); ok {
+		return h.sendToAddress(ctx, r, rejection.address)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -113,6 +119,9 @@ func (h *Handlers) sendAdding(
 	}
 	if err := c.awaitSent(ctx); err != nil {
 		h.noteNoAgent(c.sendError(), key, adds.Purpose(false), terms.Callee)
+		if address := inspect.Address(c.local); address != nil {
+			return nil, addressError{err, address}
+		}
 		return nil, err
 	}
 	c.guest.awaitAnnounced(ctx)

@@ -75,6 +75,7 @@ func reportedLeg(s *Step, h *Home, r *protocol.Leg) *leg {
 	l := newLeg(s, h, r.ID, r.Side, facts.Device{User: r.Peer, Name: r.PeerDevice})
 	l.own.LegID = r.LegID
 	l.beginSighting(r)
+	l.takeRole(s, s.Home.RoleIn(r.ID))
 	joins := r.Replaces != 0
 	switch terms, _ := s.Home.Addition(r.ID); {
 	case r.Group != nil || terms != nil:
@@ -191,10 +192,11 @@ func (l *leg) reportAnswer(s *Step, r *protocol.Leg) {
 		l.link.statedTalk = max(l.link.statedTalk, min(r.Talk, o.clock(s.Now)))
 	}
 	if r.Joinable && o.Details == nil {
-		o.Details = &Details{Profile: s.Home.Profile(), Video: r.Video, Groups: s.Home.KnowsGroups()}
+		o.Details = &Details{Video: r.Video}
 		if invitation.ValidText(r.ChannelID, invitation.MaxChannel) {
 			o.Details.ChannelID = r.ChannelID
 		}
+		l.adoptDetails(s)
 		l.changed()
 	}
 	if l.stage.allows(onSeated) {

@@ -31,6 +31,7 @@
 //	upkeep.go      what can wait while nodes are behind
 //	identity.go    what tells apart two calls with one id
 //	tag.go         the back end's tag of a call
+//	role.go        the back end's name for a user in one call, and its demand for the relay
 //	unpaired.go    what proves a call whose other side keeps no leg
 //	precedence.go  the orders of stays, legs and Syncs
 //

@@ -89,6 +89,8 @@ func (l *leg) enter(s *Step, known *ticket.Group, from standing.Origin, with sta
 	g.rebuilt = known.Rebuilt
 	l.peers, l.link.viewDue = nil, true
 	l.own.Details = cmp.Or(l.own.Details, &Details{Video: g.Video, ChannelID: g.ChannelID})
+	l.takeRole(s, protocol.Role{RelayOnly: g.RelayOnly})
+	g.RelayOnly = l.role().RelayOnly
 	l.adoptDetails(s)
 	l.learn(s, known)
 	l.changed()
@@ -148,6 +150,7 @@ func (l *leg) enterByInvitation(s *Step) {
 	}
 	s.Home.ReleaseOutcome(s.Step, l.id)
 	l.unregister()
+	l.takeRole(s, terms.Direction.Role(invitation.Callee))
 	g, o := l.group, &l.own
 	o.Stay, o.Details = nextStay(s, known), &Details{Video: terms.Video, ChannelID: terms.ChannelID}
 	for _, other := range l.home.legs { // two members may have added the user at the same time

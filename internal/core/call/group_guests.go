@@ -121,6 +121,10 @@ func (h *Home) PrepareAdd(s *Step, send *protocol.Call) (*protocol.Addition, inv
 		return nil, why
 	}
 	known.Members[0].Name = s.Home.Profile().Name
+	sender := cmp.Or(h.named(send.Adds.To), h.inCall(known.ID))
+	if sender != nil {
+		sender.describeRole(s, known)
+	}
 	id := send.About(h.session.Device.User, h.session.Device.Name)
 	wasTaken := send.Resumed != nil && send.Resumed.Local != invitation.LocalIdle
 	repeats := wasTaken || h.guestOf(id) != nil
@@ -132,6 +136,9 @@ func (h *Home) PrepareAdd(s *Step, send *protocol.Call) (*protocol.Addition, inv
 		return nil, invitation.AlreadyMember
 	}
 	a, why := additionFor(known, send.Callee)
+	if a != nil && sender != nil {
+		a.Alias = sender.role().Profile.OrNil()
+	}
 	if l := h.inCall(known.ID); l != nil && a != nil && !repeats {
 		l.noteAdding(s.Now, send.Callee)
 		l.awaitReturn(s.Now, send)

@@ -245,6 +245,8 @@ func (l *leg) joinError(s *Step, mine *ticket.Member, in *Sync) invitation.Cause
 		return invitation.NotJoinable
 	case in.End != nil:
 		return invitation.NoSuchCall
+	case in.demandsRelay() && !s.Home.ObeysRelayOnly():
+		return invitation.RelayUnsupported
 	case mine.Status != ticket.Seated:
 		return entryError(&in.Group.Group, mine, sameLeg)
 	case in.Own.Details == nil, in.Yours.Details == nil:
@@ -275,6 +277,7 @@ func entryError(known *ticket.Group, mine *ticket.Member, sameLeg bool) invitati
 // join gives a joining leg its user's seat, or a new stay.
 func (l *leg) join(s *Step, mine *ticket.Member, e *Envelope) {
 	legID := l.own.LegID
+	l.takeRole(s, joinedRole(s, mine, e.Sync))
 	if mine.Status == ticket.Seated {
 		l.inherit(s, e)
 		if mine.Heard && l.own.Source == Guessed { // the sender has only a ticket's sign of life, but it still has media
@@ -333,13 +336,6 @@ func (l *leg) inherit(s *Step, e *Envelope) {
 	p.startInquiries(s.Now)
 }
 
-// adoptDetails puts what the device's login says into the details of a seat that it takes over.
-func (l *leg) adoptDetails(s *Step) {
-	details := *l.own.Details
-	details.Profile, details.Groups = s.Home.Profile(), s.Home.KnowsGroups()
-	l.own.Details = &details
-}
-
 func (l *leg) advanceJoining(s *Step) {
 	switch {
 	case l.link.awayAt != 0: // the device asks again on its next connection
@@ -390,7 +386,7 @@ func (l *leg) ongoing(now Time) *invitation.OngoingCall {
 	c.LegID, c.Device = o.LegID, o.Device
 	c.Connected, c.Talk = l.link.awayAt == 0, o.clock(now)
 	c.Video, c.ChannelID = o.Details.Video, o.Details.ChannelID
-	c.Hold = o.Hold
+	c.Hold, c.RelayOnly = o.Hold, l.role().RelayOnly
 	c.Muted, c.CameraOff = o.Inputs.Muted, o.Inputs.CameraOff
 	if p := l.member(l.link.peer); p != nil {
 		c.Peer, c.PeerProfile = p.user, p.profile()

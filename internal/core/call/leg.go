@@ -22,6 +22,7 @@ type leg struct {
 	lacksMembers bool
 
 	identity ticket.Identity // of a call of two; see identity.go
+	directed *protocol.Role  // nil: the leg has no role; see role.go
 
 	own seat
 	// peers are the other seats, and a call of two has at least one. While the invitation rings, a caller has an entry

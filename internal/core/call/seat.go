@@ -53,6 +53,8 @@ type Details struct {
 	ChannelID string
 	Video     bool
 	Groups    bool // the app knows groups
+	Named     bool // Profile is from may-invite
+	RelayOnly bool // may-invite has demanded the relay
 }
 
 // Source says where the clock of a seat comes from. A higher source replaces a lower one.

@@ -88,6 +88,7 @@ type Verdict struct {
 	MaxTalk   time.Duration // the call's time limit, from its answer; 0: none
 	MaxStay   time.Duration // with [Check.Entering]: the limit of Callee's stay; 0: none
 	Tag       string
+	Direction *protocol.Direction // nil: none
 }
 
 // Ended is the end of a call that was answered. Usually one home of the call reports it, once. After a failure both

@@ -9,6 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/sys/mono"
+	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // A home gives its device a signed copy of the seats. The device shows this ticket to its next home, which then neither
@@ -96,14 +97,14 @@ func (l *leg) holder() ticket.Holder {
 func (l *leg) ticket(s *Step) string {
 	t := ticket.Ticket{
 		IssuedAt: s.WallClock, Rank: l.own.Rank, Talk: l.own.clock(s.Now), MaxTalk: l.limit.MaxTalk,
-		LimitVersion: l.limit.Version,
+		LimitVersion: l.limit.Version, Roles: ticket.Roles{Own: l.role()},
 	}
 	if l.group != nil {
 		t.Group, t.Arrived = l.shareRoster(s.Now), l.may(standing.Report)
 		t.Rings = l.heldRings(s.Now)
 		return s.Sealer.Seal(*s.Config.Keys, l.holder(), &t)
 	}
-	t.Identity = l.identity
+	t.Identity, t.Roles.Other = l.identity, l.peers[0].Details.alias()
 	t.Marks = l.log.EncodeMarks(l.stayKey(), l.peers[0].stayKey())
 	t.Others = make([]ticket.Seat, len(l.peers))
 	for i := range l.peers {
@@ -137,6 +138,9 @@ func fromFuture(age time.Duration) bool { return age < -ticketMargin }
 // redeem gives a new leg the seats that its ticket proves.
 func (l *leg) redeem(s *Step, text string) {
 	t, age := l.openTicket(s, text)
+	if t != nil {
+		l.takeRole(s, t.Roles.Own)
+	}
 	switch {
 	case t != nil && l.fits(t) && valid(s, t, age):
 	case l.group == nil && t != nil && t.Unpaired == l.link.peer:
@@ -180,7 +184,7 @@ func (l *leg) redeem(s *Step, text string) {
 	elapsed := max(min(age, talk-t.Talk), 0) // neither a clock nor the device alone can make it longer
 	l.peers = l.peers[:0]
 	for _, other := range t.Others {
-		l.peers = append(l.peers, peerFromTicket(s.Now, &other, elapsed))
+		l.peers = append(l.peers, peerFromTicket(s.Now, &other, &t.Roles, elapsed))
 		l.recall(&ticket.Member{User: other.User, Rank: other.Rank, LegID: other.LegID, Held: other.Held})
 	}
 	l.recall(&ticket.Member{User: l.user(), Rank: o.Rank, LegID: o.LegID, Held: t.Talk})
@@ -265,14 +269,15 @@ func othersMissingFor(t *ticket.Ticket) time.Duration {
 	return slices.Min(all)
 }
 
-func peerFromTicket(now Time, o *ticket.Seat, elapsed time.Duration) peer {
+func peerFromTicket(now Time, o *ticket.Seat, roles *ticket.Roles, elapsed time.Duration) peer {
 	p := newPeer(now, facts.Device{User: o.User, Name: o.Device})
 	p.certainty = seen
 	p.LegID, p.Rank = o.LegID, o.Rank
 	p.Source, p.Held = Guessed, o.Held
 	p.answeredAt = now.Add(-o.Talk - elapsed)
 	if o.Joinable {
-		p.Details = &Details{Video: o.Video, ChannelID: o.ChannelID}
+		p.Details = &Details{Video: o.Video, ChannelID: o.ChannelID, Profile: roles.Other, RelayOnly: roles.Own.RelayOnly}
+		p.Details.Named = roles.Other != (invitation.Profile{})
 	}
 	return p
 }

@@ -93,7 +93,7 @@ func (l *leg) show(s *Step, settled bool) {
 		v.Ticket, k.ticketAt = l.ticket(s), s.Now
 		k.interruptions = l.log.Interruptions()
 		if s.Room != nil {
-			v.Room = s.Room(l.charter().Room(), l.user(), s.Home.Profile())
+			v.Room = s.Room(l.charter().Room(), l.user(), l.profile(s))
 		}
 	} else if l.earnsUnpairedTicket(s) {
 		v.Ticket, k.hasUnpairedTicket = l.unpairedTicket(s), true

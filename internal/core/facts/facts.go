@@ -80,8 +80,15 @@ func (f *Facts) Find(name invitation.Device) *Recipient {
 }
 
 // CalleeProfile returns the profile of the device that has answered. If that device has none, it returns the profile
-// of another device.
+// of another device. A profile from may-invite replaces both. A user who rings for an address has none before the answer.
 func (f *Facts) CalleeProfile(answerer invitation.Device) invitation.Profile {
+	if f.Invite != nil && f.Invite.Direction != nil {
+		d := f.Invite.Direction
+		hidden := d.Address != "" && f.Confirmed == ""
+		if hidden || d.Callee != (invitation.Profile{}) {
+			return d.Callee
+		}
+	}
 	var found *invitation.Profile
 	for i := range f.Recipients {
 		if r := &f.Recipients[i]; r.Profile != nil && (found == nil || r.Name == answerer) {

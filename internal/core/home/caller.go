@@ -46,7 +46,7 @@ func (v *Invitation) requestSend(s *Step, m *ToInvitation) {
 	terms := protocol.Terms{Callee: call.Callee, Content: call.Content, ChannelID: call.ChannelID}
 	switch {
 	case v.facts.Invite == nil:
-		v.send(s.Now, call, cmp.Or(call.Profile.Clean(), m.profile.OrZero()))
+		v.send(s.Now, call, cmp.Or(call.Direction.OrZero().Caller, call.Profile.Clean(), m.profile.OrZero()))
 		if m.senders != nil {
 			v.writeClaims().senders = m.senders
 			v.config = m.config
@@ -110,6 +110,7 @@ func (v *Invitation) send(now Time, call *protocol.Call, profile invitation.Prof
 		Conference:     call.Conference,
 		Profile:        profile,
 		Adds:           call.Adds,
+		Direction:      call.Direction,
 	}
 	f.Deadlines[protocol.Offering] = now.Add(f.Invite.Timers.NoResponse)
 	v.begun = now
@@ -161,6 +162,9 @@ func (v *Invitation) notice(now Time) protocol.Notice {
 	n := v.facts.Notice(v.state, invitation.Caller, "", now)
 	n.Settled = v.settled
 	n.CalleeOffline = n.Local == invitation.LocalSentToRemote && v.calleeOffline()
+	if v.facts.Invite.Direction.OrZero().Wakeable { // the caller of an address learns only that waiting is in vain
+		n.CalleeOffline = false
+	}
 	switch claimed := v.readClaims().confirmed; { // the device has confirmed, whatever the facts say
 	case claimed == "":
 	case !n.Local.Terminal():

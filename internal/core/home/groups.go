@@ -79,9 +79,20 @@ func (h *Home) SeeksCaller(id invitation.ID) bool {
 	return c.awaitsInvite() || c.callerGoneAt != 0
 }
 
-// cannotJoin reports whether the invitation leads into a group call, and the device's app does not know groups. Such a
-// device does not ring, because its answer would end the ringing on the user's other devices.
-func (c *incoming) cannotJoin() bool { return c.facts.Invite.Adds != nil && !c.home.groups }
+// cannotJoin reports whether the device's app lacks what the call needs. Such a device does not ring, because its answer
+// would end the ringing on the user's other devices.
+func (c *incoming) cannotJoin() bool { return c.obstacle() != "" }
+
+// obstacle returns why the device cannot join, or "".
+func (c *incoming) obstacle() invitation.Cause {
+	switch terms := c.facts.Invite; {
+	case terms.Adds != nil && !c.home.groups:
+		return invitation.GroupsUnsupported
+	case c.home.wouldLeak(terms.Direction):
+		return invitation.RelayUnsupported
+	}
+	return ""
+}
 
 // refusesGroup reports whether the home refuses for a device that cannot join. If the user can have other devices, the
 // home refuses only after an accept, which can come from the API.
@@ -97,7 +108,7 @@ func (c *incoming) refusesGroup() bool {
 func (c *incoming) refuseGroup() {
 	if c.refusesGroup() {
 		r := c.recipient()
-		r.Reply, r.Response = protocol.Refuse, string(invitation.GroupsUnsupported)
+		r.Reply, r.Response = protocol.Refuse, string(c.obstacle())
 		c.facts.Set(r)
 	}
 }
@@ -121,8 +132,9 @@ func (c *incoming) skipGroup() {
 
 // refusedGroup reports whether the invitation has ended by refuseGroup, and not by the choice of its callee.
 func (v *Invitation) refusedGroup(s *facts.State) bool {
-	if s.Outcome != invitation.Refused || v.facts.Invite == nil || v.facts.Invite.Adds == nil {
+	if s.Outcome != invitation.Refused || v.facts.Invite == nil || !v.facts.Invite.MaySkipDevices() {
 		return false
 	}
-	return v.facts.Recipient(s.Answerer).Response == string(invitation.GroupsUnsupported)
+	cause := invitation.Cause(v.facts.Recipient(s.Answerer).Response)
+	return cause == invitation.GroupsUnsupported || cause == invitation.RelayUnsupported
 }

@@ -37,6 +37,7 @@ type Home struct {
 	left     bool // the device is connected to another node, and the home is done
 	replaced bool // with left: another program is connected there
 	groups   bool // see invitation.Login.Groups
+	relays   bool // see invitation.Login.ObeysRelayOnly
 	noOrders bool // as in the answer to the latest confirmed round of the registration
 
 	// These flags leave work for finish, so that it need not look at every invitation after each input.
@@ -63,12 +64,13 @@ type Home struct {
 // outgoing is a home's record of an invitation that its device has sent.
 type outgoing struct {
 	id        invitation.ID
-	callee    invitation.User // set if this home has counted the send, until [Home.OpenCall]
-	sentTo    invitation.User // set together with sent
-	channelID string          // set together with sent
-	tag       string          // set together with sent
-	live      bool            // see [ToHome.Live]
-	awaitsEnd bool            // see [ToHome.AwaitsEnd]
+	callee    invitation.User     // set if this home has counted the send, until [Home.OpenCall]
+	sentTo    invitation.User     // set together with sent
+	channelID string              // set together with sent
+	tag       string              // set together with sent
+	direction *protocol.Direction // set together with sent
+	live      bool                // see [ToHome.Live]
+	awaitsEnd bool                // see [ToHome.AwaitsEnd]
 	// reportedOnly is set if the record was made for a report of an outcome. No send was needed to create such a record,
 	// so it counts toward the home's limit of records until the invitation is removed.
 	reportedOnly   bool
@@ -123,7 +125,7 @@ func (h *Home) Connect(s *Step, wallClock, conn uint64, age time.Duration, login
 
 	h.conn = conn
 	h.profile = login.Profile.Clean().OrNil()
-	h.groups = login.Groups
+	h.groups, h.relays = login.Groups, login.ObeysRelayOnly
 	h.since = s.Now
 	h.connectedAt = opened
 	h.logout = 0

@@ -51,6 +51,9 @@ func (h *Home) checkSend(now Time, send *protocol.Call, senders *Senders) (count
 	if !h.validSend(send) {
 		return false, protocol.Answer{Error: invitation.InvalidArgument}
 	}
+	if h.wouldLeak(send.Direction) {
+		return false, protocol.Answer{Error: invitation.Forbidden, Refusal: invitation.RelayUnsupported.Refusal()}
+	}
 	from, limits := h.accountOf(send), h.limitsOf(send)
 	userAtLimit := !send.Continues() && senders.live(from) >= limits.MaxOutgoing
 	if userAtLimit || !h.mayResume() || !h.canAddOutgoing() {

@@ -173,7 +173,7 @@ func (h *Home) forward(s *Step, id invitation.ID, up *protocol.Up, counted bool)
 		h.setLive(i, !ended)
 	}
 	if up.Call != nil && up.Call.Request == protocol.Send && !h.outgoing[i].sent {
-		h.outgoing[i].sent = true
+		h.outgoing[i].sent, h.outgoing[i].direction = true, up.Call.Direction
 		h.outgoing[i].sentTo, h.outgoing[i].channelID = up.Call.Callee, up.Call.ChannelID
 		h.outgoing[i].tag, h.outgoing[i].resumed = up.Call.Tag, up.Call.Resumed != nil
 	}

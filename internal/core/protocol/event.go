@@ -18,10 +18,11 @@ type Event struct {
 	Callee       invitation.User
 	CalleeDevice invitation.Device // close, ended, caller_offline: the device that answered; "" if none did
 	ChannelID    string
-	Tag          string // see [invitation.Decision.Tag]
-	Group        string // the group of the invitation; "": none
-	Content      string // "" if the deployment omits it from events
-	Response     string // ended; like Content, "" if the deployment omits it
+	Tag          string          // see [invitation.Decision.Tag]
+	Address      invitation.User // see [Direction]; set for the events of an invitation, and for group_ended
+	Group        string          // the group of the invitation; "": none
+	Content      string          // "" if the deployment omits it from events
+	Response     string          // ended; like Content, "" if the deployment omits it
 
 	CallerProfile, CalleeProfile invitation.Profile
 	Video, Separate, Interrupts  bool // as in [Notice]

@@ -32,6 +32,8 @@ type Addition struct {
 	Limits *invitation.Limits
 	// Session is the [invitation.Login.Session] of the device in For. Only the node that sends the invitation has it.
 	Session string
+	// Alias is the profile that may-invite has given to the sender in this call, or nil. Only the sender's node has it.
+	Alias *invitation.Profile
 }
 
 // LegGroup is what a device knows of its group call. A node uses the first three fields only without a valid ticket.

@@ -54,6 +54,9 @@ type Call struct {
 	Tag            string             // see [invitation.Decision.Tag]; only the node sets it
 	Profile        invitation.Profile // replaces the profile of the login; only a back end may set it
 	Adds           *Addition          // nil: the invitation does not lead into a group call
+	FollowsAddress bool               // the device can go on with an [Address]
+	Grant          string             // from the [Address] that names the callee; "": none
+	Direction      *Direction         // only the node sets it; nil: none
 	Resumed        *Resumed           // set if the device repeats the send; nil: first send
 
 	// AskedAt is when may-invite was asked about the send, in Unix milliseconds by the node's wall clock. A request of
@@ -72,7 +75,10 @@ func (c *Call) About(user invitation.User, device invitation.Device) invitation.
 
 // Parties returns the terms that name the invitation of a send: its id, its users, its group call and its tag.
 func (c *Call) Parties(user invitation.User, device invitation.Device) *Terms {
-	return &Terms{ID: c.About(user, device), Caller: user, Callee: c.Callee, Adds: c.Adds, Tag: c.Tag}
+	return &Terms{
+		ID: c.About(user, device), Caller: user, Callee: c.Callee, Adds: c.Adds, Tag: c.Tag, Group: c.Group,
+		Direction: c.Direction,
+	}
 }
 
 // Continues reports whether a send repeats an invitation that a node has begun before.
@@ -96,4 +102,5 @@ type Answer struct {
 	RetryAfter time.Duration       // with LimitExceeded and Unavailable: when to retry; 0: unknown
 	Notice     *Notice             // the state at the time of the answer, if the invitation is known
 	Refusal    *invitation.Refusal // the exact cause of an Error; nil: none beyond Error
+	Address    *Address            // with the cause [invitation.IsAddress]: whom the device may call instead
 }

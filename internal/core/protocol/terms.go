@@ -21,19 +21,27 @@ type Terms struct {
 	Tag            string             // see [invitation.Decision.Tag]; it must not reach a device
 	Profile        invitation.Profile // the caller's
 	Adds           *Addition          // nil: the invitation does not lead into a group call
+	Direction      *Direction         // nil: none
 }
 
 // Separate reports whether the invitation is something other than a private call from a person. A device never merges
 // such an invitation with its own call to the caller.
 func (t *Terms) Separate() bool { return t.Conference || t.Adds != nil || t.Device == invitation.Agent }
 
-// IDs returns the id of the invitation, and then the id of the group call into which it leads, if there is one.
+// IDs returns the ids by which the back end can name the call of an invitation. The first one is the invitation's.
+// A second one belongs to the group call into which it leads, or to the send that has dialed its address.
 func (t *Terms) IDs() []invitation.ID {
-	if t.Adds == nil || t.Adds.Roster == nil {
-		return []invitation.ID{t.ID}
+	if t.Adds != nil && t.Adds.Roster != nil {
+		return []invitation.ID{t.ID, t.Adds.Roster.ID}
 	}
-	return []invitation.ID{t.ID, t.Adds.Roster.ID}
+	if dialed, err := invitation.ParseID(t.Group); err == nil && t.Direction.OrZero().Address != "" {
+		return []invitation.ID{t.ID, dialed}
+	}
+	return []invitation.ID{t.ID}
 }
+
+// MaySkipDevices reports whether the call needs something that not every app can do. Other apps do not ring for it.
+func (t *Terms) MaySkipDevices() bool { return t.Adds != nil || t.Direction.OrZero().RelayOnly }
 
 // Check returns InvalidArgument for invalid terms, else OK. It does not check the caller, its device and the id, which
 // the node sets.

@@ -129,6 +129,7 @@ type Notice struct {
 	CalleeOffline bool // caller, SENT_TO_REMOTE: no device of the callee is connected
 	Video         bool // callee: the caller wants a video call
 	Separate      bool // callee: see [Terms.Separate]
+	RelayOnly     bool // see [invitation.Decision.RelayOnly]
 	Interrupts    bool // callee: the invitation rings even during a call
 
 	Remaining   time.Duration
@@ -140,6 +141,7 @@ type Notice struct {
 // whose terms are known is built here.
 func (v *View) Notice(side invitation.Side, device invitation.Device, now mono.Time) Notice {
 	n := Notice{ID: v.Terms.ID, Side: side, Response: v.Response, Settled: v.Settled}
+	n.RelayOnly = v.Terms.Direction.OrZero().RelayOnly
 	if v.Deadline > now && v.Stage != Ended {
 		n.Remaining = v.Deadline.Sub(now)
 	}

@@ -118,7 +118,7 @@ func (s *Source) Happened(kind invitation.EventKind, stage homes.Stage, final bo
 		Callee:       terms.Callee, CalleeDevice: v.Chosen, ChannelID: terms.ChannelID, Group: terms.Group,
 		Recovered: stage.Recovered, CallerProfile: terms.Profile, CalleeProfile: v.CalleeProfile,
 		Video: terms.Video, Separate: terms.Separate(), Interrupts: terms.Important, Team: outcomes.IsTeam(terms),
-		ReturnReason: terms.Adds.Adder().Returned.Reason, Tag: terms.Tag,
+		ReturnReason: terms.Adds.Adder().Returned.Reason, Tag: terms.Tag, Address: terms.Direction.OrZero().Address,
 	}
 	if s.config.Events.Content {
 		e.Content = terms.Content

@@ -112,5 +112,6 @@ func (s *Source) groupEvent(g *apipb.Group) *protocol.Event {
 		Local: invitation.LocalState(decisive.GetLocalState()), Code: invitation.LocalError(decisive.GetLocalError()),
 		Reason: invitation.Reason(decisive.GetReason()), GroupResult: result, Missed: missed(decisive),
 		Video: o.Video, CallerProfile: o.CallerProfile, CalleeProfile: o.CalleeProfile, Tag: decisive.GetTag(),
+		Address: invitation.User(decisive.GetAddress()),
 	}
 }

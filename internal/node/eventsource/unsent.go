@@ -64,6 +64,13 @@ func (s *Source) Asking(q *invitation.Question) (done func(refused bool, tag str
 	}
 }
 
+// Redirected is called when the call to an address goes on with other invitations, which have their own events.
+func (s *Source) Redirected(id invitation.ID) {
+	if s.ReportsUnsent() {
+		s.questions.begun(id)
+	}
+}
+
 // begun is called for each event of an invitation.
 func (all *questions) begun(id invitation.ID) {
 	all.mu.Lock()

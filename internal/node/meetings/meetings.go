@@ -33,7 +33,7 @@ func Enforce(config Config) Hook {
 	e := enforcer{config, logsample.New(config.Logger)}
 	return func(ctx context.Context, q invitation.Question) (invitation.Decision, error) {
 		if q.Call == nil {
-			return config.Hook(ctx, q)
+			return e.askAboutPair(ctx, q)
 		}
 		answers := e.askAll(ctx, questionsFor(q))
 		return e.combine(answers[0], answers[1:])

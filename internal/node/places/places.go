@@ -100,6 +100,9 @@ func (p *Places) Enforce(hook askback.Hook) askback.Hook {
 			p.count(ctx, &q, d)
 			return d, nil
 		}
+		if d.Address != nil { // the invitations to its users take the place
+			return d, nil
+		}
 		ok, err := p.take(ctx, &q, &d)
 		switch {
 		case err != nil && !p.config.StoreIsDown():

@@ -84,7 +84,7 @@ func newEvent(kind invitation.EventKind, s *homes.Stage) *event {
 	}
 	for i := range s.Facts.Recipients {
 		r := &s.Facts.Recipients[i]
-		cannotJoin := r.Skipped && e.terms.Adds != nil && kind != invitation.EventClose
+		cannotJoin := r.Skipped && e.terms.MaySkipDevices() && kind != invitation.EventClose
 		if r.Seen || cannotJoin {
 			e.seen = append(e.seen, r.Name)
 		}

@@ -10,6 +10,9 @@ import (
 	"github.com/ringfleet/ringfleet/push"
 )
 
+// canWakeTimeout is short, because a ring waits for the answer.
+const canWakeTimeout = 300 * time.Millisecond
+
 var errTooManyChanges = errors.New("too many requests wait for the database")
 
 // register checks and stores a registration, and returns it as it is stored. The error for an invalid registration is
@@ -31,6 +34,18 @@ func (p *Pushes) register(ctx context.Context, r push.Registration) (push.Regist
 	return r, p.callStore(ctx, r.User, "register", func(ctx context.Context) error {
 		return p.store.PutRegistration(ctx, r)
 	})
+}
+
+// CanWake reports whether a user has a registration to which a push would go. It also returns true if the store does
+// not answer. p may be nil.
+func (p *Pushes) CanWake(ctx context.Context, user invitation.User) bool {
+	if p == nil {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, canWakeTimeout)
+	defer cancel()
+	rows, err := p.store.Registrations(ctx, user)
+	return err != nil || len(p.choose(rows, nil, time.Now(), func(push.Registration, reason) {})) > 0
 }
 
 // registerDevice implements gateway.Push.Register.

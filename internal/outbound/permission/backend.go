@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/sys/cache"
 	"github.com/ringfleet/ringfleet/internal/sys/fair"
 	"github.com/ringfleet/ringfleet/internal/sys/logsample"
@@ -121,8 +122,8 @@ func questionOf(about invitation.Question) question {
 	return q
 }
 
-// MayInvite is [Backend.Decide] for gateway.Config.MayInvite. It cannot pass a time limit, a tag or places on, so it
-// refuses a call that has them. Its questions have only the two users.
+// MayInvite is [Backend.Decide] for gateway.Config.MayInvite. It can pass on only yes or no, so it refuses a call
+// whose answer says more. Its questions have only the two users.
 func (b *Backend) MayInvite(ctx context.Context, caller, callee invitation.User) (bool, error) {
 	d, err := b.Decide(ctx, invitation.Question{Caller: caller, Callee: callee})
 	if d.MaxTalk != 0 {
@@ -133,6 +134,11 @@ func (b *Backend) MayInvite(ctx context.Context, caller, callee invitation.User)
 	}
 	if d.Places != (invitation.Places{}) {
 		return false, &invitation.Refusal{Message: "call_places needs a node with Config.Decide instead of MayInvite"}
+	}
+	if d.Address != nil || protocol.DirectionOf(&d) != nil {
+		return false, &invitation.Refusal{
+			Message: "ring, names and relay_only need a node with Config.Decide instead of MayInvite",
+		}
 	}
 	return d.Allow, err
 }

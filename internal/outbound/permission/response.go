@@ -17,14 +17,15 @@ import (
 
 // answer is the decision of the back end.
 type answer struct {
-	allow   bool
-	cause   invitation.Cause
-	message string
-	maxTalk time.Duration
-	maxStay time.Duration
-	places  invitation.Places
-	tag     string
-	unknown string // the quoted name of a field that no answer has, or ""
+	allow     bool
+	cause     invitation.Cause
+	message   string
+	maxTalk   time.Duration
+	maxStay   time.Duration
+	places    invitation.Places
+	tag       string
+	direction direction
+	unknown   string // the quoted name of a field that no answer has, or ""
 }
 
 // verdict converts an answer to the results of Decide.
@@ -32,7 +33,9 @@ func (a answer) verdict() (invitation.Decision, error) {
 	if !a.allow && (a.cause != "" || a.message != "") {
 		return invitation.Decision{}, &invitation.Refusal{Cause: a.cause, Message: a.message}
 	}
-	return invitation.Decision{Allow: a.allow, MaxTalk: a.maxTalk, MaxStay: a.maxStay, Places: a.places, Tag: a.tag}, nil
+	d := invitation.Decision{Allow: a.allow, MaxTalk: a.maxTalk, MaxStay: a.maxStay, Places: a.places, Tag: a.tag}
+	a.direction.addTo(&d)
+	return d, nil
 }
 
 // read reads and parses a response. A response that allows the call must be well-formed and have a 2xx status. A
@@ -62,8 +65,12 @@ func read(response *http.Response) (answer, error) {
 	case b.unknown != "":
 		message := "the answer of may-invite has the unknown field " + b.unknown + ": want only " + knownFields
 		return answer{message: message, unknown: b.unknown}, nil
+	case b.direction.mistake != "":
+		return answer{message: "the answer of may-invite is invalid: " + b.direction.mistake}, nil
 	}
-	return answer{allow: true, maxTalk: b.maxTalk, maxStay: b.maxStay, places: b.places, tag: b.tag}, nil
+	return answer{
+		allow: true, maxTalk: b.maxTalk, maxStay: b.maxStay, places: b.places, tag: b.tag, direction: b.direction,
+	}, nil
 }
 
 // body has what [scan] has found in a response.
@@ -75,9 +82,11 @@ type body struct {
 	maxStay        time.Duration
 	places         invitation.Places
 	tag            string
+	direction      direction
 }
 
-const knownFields = "allow, cause, message, max_talk_ms, max_stay_ms, tag and call_places"
+const knownFields = "allow, cause, message, max_talk_ms, max_stay_ms, tag, ring, caller_name, caller_picture, " +
+	"callee_name, callee_picture, relay_only and call_places"
 
 // scan reads the fields of a JSON object up to the first error. It skips a cause or a message that is not a string.
 func scan(text []byte) (b body) {
@@ -108,6 +117,8 @@ func scan(text []byte) (b body) {
 			b.tag = tagOf(value)
 		case "call_places":
 			b.places = placesOf(value)
+		case "ring", "caller_name", "caller_picture", "callee_name", "callee_picture", "relay_only":
+			b.direction.set(strings.ToLower(name), value)
 		default:
 			_, isList := value.([]any)
 			isList = isList || value == nil   // Go writes null for an empty list

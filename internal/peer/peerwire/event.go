@@ -52,6 +52,7 @@ func eventMessage(e *protocol.Undelivered) *peerpb.Event {
 		CalleeDevice: string(e.CalleeDevice),
 		ChannelId:    e.ChannelID,
 		Tag:          e.Tag,
+		Address:      string(e.Address),
 		Group:        e.Group,
 		Content:      e.Content,
 		Response:     e.Response,
@@ -145,7 +146,7 @@ func event(p *peerpb.Event) (*protocol.Undelivered, error) {
 	e.At, e.Recovered, e.SentOnly, e.OneSided = p.GetAtUs(), p.GetRecovered(), p.GetSentOnly(), p.GetOneSided()
 	e.Caller, e.CallerDevice = invitation.User(p.GetCaller()), invitation.Device(p.GetCallerDevice())
 	e.Callee, e.CalleeDevice = invitation.User(p.GetCallee()), invitation.Device(p.GetCalleeDevice())
-	e.Tag = p.GetTag()
+	e.Tag, e.Address = p.GetTag(), invitation.User(p.GetAddress())
 	e.ChannelID, e.Group, e.Content, e.Response = p.GetChannelId(), p.GetGroup(), p.GetContent(), p.GetResponse()
 	e.Remaining, e.SetUp, e.Ring, e.Total = duration(p.GetRemainingUs()), duration(p.GetSetUpUs()),
 		duration(p.GetRingUs()), duration(p.GetTotalUs())

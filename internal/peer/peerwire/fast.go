@@ -106,6 +106,9 @@ func factsAreUTF8(f *peerpb.Facts) bool {
 			return false
 		}
 	}
+	if d := f.GetInvite().GetDirection(); d != nil && !directionIsUTF8(d) {
+		return false
+	}
 	if t := f.GetInvite(); t != nil &&
 		!allUTF8(t.GetCaller(), t.GetCallerDevice(), t.GetCallee(), t.GetContent(), t.GetChannelId(), t.GetGroup(),
 			t.GetCallerName(), t.GetCallerPicture(), t.GetAdder().GetDevice(), t.GetAdder().GetReturnedFrom(),

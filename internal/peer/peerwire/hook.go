@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
@@ -46,10 +47,17 @@ func EncodeDecision(d invitation.Decision, err error) *peerpb.HookAnswer {
 	if err != nil {
 		return &peerpb.HookAnswer{Failed: true, Message: valid(err.Error())}
 	}
-	return &peerpb.HookAnswer{
+	answer := &peerpb.HookAnswer{
 		Allow: d.Allow, MaxTalkNs: int64(d.MaxTalk), MaxStayNs: int64(d.MaxStay),
-		Tag: []byte(d.Tag),
+		Tag: []byte(d.Tag), Direction: DirectionMessage(protocol.DirectionOf(&d)),
 	}
+	if d.Address != nil {
+		answer.IsAddress, answer.PlacesKey, answer.PlacesMax = true, []byte(d.Places.Key), int64(d.Places.Max)
+		for _, user := range d.Address.Ring {
+			answer.Ring = append(answer.Ring, []byte(user))
+		}
+	}
+	return answer
 }
 
 // DecodeDecision is the inverse of [EncodeDecision].
@@ -61,8 +69,18 @@ func DecodeDecision(p *peerpb.HookAnswer) (invitation.Decision, error) {
 		why := &invitation.Refusal{Cause: invitation.Cause(p.GetCause()), Message: p.GetMessage()}
 		return invitation.Decision{Tag: string(p.GetTag())}, why
 	}
-	return invitation.Decision{
+	direction := DirectionOf(p.GetDirection()).OrZero()
+	d := invitation.Decision{
 		Allow: p.GetAllow(), MaxTalk: time.Duration(p.GetMaxTalkNs()), MaxStay: time.Duration(p.GetMaxStayNs()),
-		Tag: string(p.GetTag()),
-	}, nil
+		Tag: string(p.GetTag()), CallerProfile: direction.Caller, CalleeProfile: direction.Callee,
+		RelayOnly: direction.RelayOnly,
+	}
+	if p.GetIsAddress() {
+		d.Address = &invitation.Address{}
+		d.Places = invitation.Places{Key: string(p.GetPlacesKey()), Max: int(p.GetPlacesMax())}
+		for _, user := range p.GetRing() {
+			d.Address.Ring = append(d.Address.Ring, invitation.User(user))
+		}
+	}
+	return d, nil
 }

@@ -15,6 +15,7 @@ func outcomeMessage(o *outcomes.Outcome) *peerpb.RememberedOutcome {
 		ChannelId: o.ChannelID, Outcome: peerpb.Outcome(o.Outcome), Local: peerpb.LocalState(o.Local), Code: uint32(o.Code),
 		Reason: uint32(o.Reason), EndedUs: o.Ended, Group: o.Group, Replied: o.Replied, RangUs: o.Rang,
 		Unattended: o.Unattended, Attended: o.Attended, Team: o.Team, Video: o.Video, Tag: o.Tag,
+		Address:    string(o.Address),
 		CallerName: o.CallerProfile.Name, CallerPicture: o.CallerProfile.Picture,
 		CalleeName: o.CalleeProfile.Name, CalleePicture: o.CalleeProfile.Picture,
 	}
@@ -38,7 +39,7 @@ func outcome(p *peerpb.RememberedOutcome) (outcomes.Outcome, error) {
 		Replied: p.GetReplied(), Rang: p.GetRangUs(), Unattended: p.GetUnattended(), Video: p.GetVideo(),
 		CallerProfile: invitation.Profile{Name: p.GetCallerName(), Picture: p.GetCallerPicture()},
 		CalleeProfile: invitation.Profile{Name: p.GetCalleeName(), Picture: p.GetCalleePicture()},
-		Attended:      p.GetAttended(), Team: p.GetTeam(), Tag: p.GetTag(),
+		Attended:      p.GetAttended(), Team: p.GetTeam(), Tag: p.GetTag(), Address: invitation.User(p.GetAddress()),
 	}
 	var errs [6]error
 	if len(p.GetCallId()) > 0 {

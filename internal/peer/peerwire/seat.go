@@ -83,7 +83,7 @@ func seatMessage(s *call.Seat) *peerpb.CallSeat {
 	}
 	if d := s.Details; d != nil {
 		p.Joinable, p.Name, p.Picture, p.Video, p.ChannelId = true, d.Profile.Name, d.Profile.Picture, d.Video, d.ChannelID
-		p.Groups = d.Groups
+		p.Groups, p.Named, p.RelayOnly = d.Groups, d.Named, d.RelayOnly
 	}
 	return p
 }
@@ -98,7 +98,7 @@ func seatOf(p *peerpb.CallSeat) (call.Seat, error) {
 	if p.GetJoinable() {
 		s.Details = &call.Details{
 			Profile: invitation.Profile{Name: p.GetName(), Picture: p.GetPicture()}, Video: p.GetVideo(),
-			ChannelID: p.GetChannelId(), Groups: p.GetGroups(),
+			ChannelID: p.GetChannelId(), Groups: p.GetGroups(), Named: p.GetNamed(), RelayOnly: p.GetRelayOnly(),
 		}
 	}
 	var errs [6]error

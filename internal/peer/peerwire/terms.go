@@ -29,6 +29,7 @@ func (s *termsScratch) set(t *protocol.Terms) *peerpb.Terms {
 		Tag:            t.Tag,
 		CallerName:     t.Profile.Name,
 		CallerPicture:  t.Profile.Picture,
+		Direction:      DirectionMessage(t.Direction),
 	}
 	if t.Adds != nil {
 		s.terms.CallGroup, s.terms.Adder = []byte(t.Adds.Seats), AdderMessage(t.Adds.For)
@@ -68,6 +69,7 @@ func terms(p *peerpb.Terms) (*protocol.Terms, error) {
 		Tag:            p.GetTag(),
 		Profile:        invitation.Profile{Name: p.GetCallerName(), Picture: p.GetCallerPicture()},
 		Adds:           adds,
+		Direction:      DirectionOf(p.GetDirection()),
 	}, nil
 }
 

@@ -68,6 +68,9 @@ func (s *Store) EraseUser(ctx context.Context, user invitation.User, now time.Ti
 				return err
 			}
 		}
+		if err = eraseAddress(ctx, tx, user); err != nil {
+			return err
+		}
 		erased.Registrations, err = affected(ctx, tx, `DELETE FROM ringfleet_registrations WHERE user_id = $1`, string(user))
 		if err != nil {
 			return err
@@ -284,6 +287,10 @@ func (e erasures) covers(user invitation.User, at int64) bool {
 // apply returns what may be stored of an event about its caller and its callee, or nil. An invitation into a group call
 // is stored without the user who was erased.
 func (e erasures) apply(event *protocol.Event) *protocol.Event {
+	if event.Address != "" && e.covers(event.Address, millisOf(event)) {
+		event = new(*event)
+		event.Address = ""
+	}
 	caller, callee := e.covers(event.Caller, millisOf(event)), e.covers(event.Callee, millisOf(event))
 	switch {
 	case len(e) == 0, !caller && !callee && event.GroupCall == nil:

@@ -26,8 +26,9 @@ type Record struct {
 	Callee       invitation.User
 	CalleeDevice invitation.Device // the device that answered; "" if none did
 	ChannelID    string
-	Tag          string // see [invitation.Decision.Tag]
-	Group        string // of a call to several users; "": none
+	Address      invitation.User // what the caller has dialed, if the callee has rung for an address
+	Tag          string          // see [invitation.Decision.Tag]
+	Group        string          // of a call to several users; "": none
 	Outcome      invitation.Outcome
 	Local        invitation.LocalState // the caller's final state
 	LocalCode    invitation.LocalError // the caller's error code
@@ -44,6 +45,9 @@ type Record struct {
 	Call *protocol.CallEnd
 	// CallEnded is when that call ended.
 	CallEnded time.Time
+
+	// HasStandIn is set if another record of the same call to an address stands for that call in the caller's log.
+	HasStandIn bool
 
 	CallerProfile, CalleeProfile invitation.Profile // at the time of the call, as far as they were known
 	Video                        bool
@@ -121,7 +125,8 @@ var historyColumns = `invitation, caller, callee, ended_at, caller_device, calle
 	call_ended_at, call_reason, call_ended_by, call_one_sided, talk_ms,
 	call_estimated, call_time_limit, unconfirmed_ms, call_media, caller_quality, callee_quality,
 	call_no_media, caller_media_ms, callee_media_ms, call_serial,
-	caller_name, caller_picture, callee_name, callee_picture, video, team, tag,
+	caller_name, caller_picture, callee_name, callee_picture, video, team, tag, address,
+	` + hasStandIn + ` AS has_stand_in,
 	` + isMerged + ` AS merged, ` + groupColumns
 
 // History returns the records that q selects, the newest first.
@@ -229,7 +234,8 @@ func scanRecord(rows *sql.Rows) (r historyRow, err error) {
 		&callEnded, &call.Reason, &call.By, &oneSided, &talk, &estimated, &call.TimeLimit, &unconfirmed, &media,
 		&callerQuality, &calleeQuality, &call.NoMedia, &callerMedia, &calleeMedia, &serial,
 		&r.CallerProfile.Name, &r.CallerProfile.Picture, &r.CalleeProfile.Name, &r.CalleeProfile.Picture,
-		&r.Video, &r.Team, &r.Tag, &r.Merged, &callID, &r.callHash, &r.members, &r.callerMain, &r.calleeMain, &r.hasStays)
+		&r.Video, &r.Team, &r.Tag, &r.Address, &r.HasStandIn,
+		&r.Merged, &callID, &r.callHash, &r.members, &r.callerMain, &r.calleeMain, &r.hasStays)
 	if err == nil {
 		r.ID, err = invitation.ParseID(id)
 	}
@@ -334,7 +340,7 @@ func strengthOf(row string) string {
 // A repeated outcome changes nothing unless it adds the time of the send, so that the record keeps its position.
 var upsertOutcome = `INSERT INTO ringfleet_history AS h (invitation, caller, callee, ended_at, caller_device,
 		callee_device, channel_id, group_key, outcome, local_state, local_error, reason, unanswered, sent_at, ring_ms,
-		caller_name, caller_picture, callee_name, callee_picture, video, outcome_rank, team, members, tag,
+		caller_name, caller_picture, callee_name, callee_picture, video, outcome_rank, team, members, tag, address,
 		call_id, call_hash, caller_began, callee_began)
 	VALUES {rows}
 	ON CONFLICT (invitation, caller, callee) DO UPDATE SET ended_at = excluded.ended_at,
@@ -342,7 +348,7 @@ var upsertOutcome = `INSERT INTO ringfleet_history AS h (invitation, caller, cal
 		group_key = excluded.group_key, outcome = excluded.outcome, local_state = excluded.local_state,
 		local_error = excluded.local_error, reason = excluded.reason, unanswered = excluded.unanswered,
 		sent_at = excluded.sent_at, ring_ms = excluded.ring_ms, video = h.video OR excluded.video,
-		outcome_rank = excluded.outcome_rank, team = h.team OR excluded.team, ` + unlessEmpty("members", "tag") + `,
+		outcome_rank = excluded.outcome_rank, team = h.team OR excluded.team, ` + unlessEmpty("members", "tag", "address") + `,
 		caller_began = h.caller_began OR excluded.caller_began, callee_began = h.callee_began OR excluded.callee_began,
 		` + unlessEmpty("caller_name", "caller_picture", "callee_name", "callee_picture", "call_id", "call_hash") + `
 	WHERE CASE
@@ -371,7 +377,7 @@ func outcomeRow(e *protocol.Event) []any {
 		int(e.Local), int(e.Code), int(e.Reason), outcomes.MissedEvent(e), sent, e.Ring.Milliseconds(),
 		storable(e.CallerProfile.Name), storable(e.CallerProfile.Picture),
 		storable(e.CalleeProfile.Name), storable(e.CalleeProfile.Picture), e.Video, delivery.Rank(e),
-		e.Team, storable(e.MemberHashes), storable(e.Tag),
+		e.Team, storable(e.MemberHashes), storable(e.Tag), string(e.Address),
 	}, groupValues(e)...)
 }
 

@@ -159,6 +159,7 @@ func fillSample(t *testing.T, s *sqlstore.Store) {
 	}
 	add(t, s, sampleCallsWithOneID()...)
 	fillSampleTag(t, s)
+	fillSampleAddress(t, s)
 	fillUnsent(t, s)
 	fillTraces(t, s)
 	_, err := s.EraseUser(ctx, "erased", sampleTime(400))
@@ -329,6 +330,9 @@ func testSamples(t *testing.T, fresh database) {
 		checkSample(t, s)
 		if format >= tracesFormat {
 			checkSampleTraces(t, s)
+		}
+		if format >= 16 {
+			checkSampleAddress(t, s)
 		}
 		if format >= 14 {
 			checkSampleTag(t, s)

@@ -391,6 +391,12 @@ var migrations = []migration{{
 			until_at BIGINT NOT NULL
 		)`,
 	},
+}, {
+	minReader: 1,
+	statements: []string{
+		`ALTER TABLE ringfleet_history ADD COLUMN {unless present} address {key} NOT NULL DEFAULT ''`,
+		`CREATE INDEX IF NOT EXISTS ringfleet_history_address ON ringfleet_history (address) WHERE address <> ''`,
+	},
 }}
 
 // probes name the columns that this version uses. They fail if one is missing.

@@ -145,6 +145,7 @@ var tests = []struct {
 	{"FailedMigration", testFailedMigration},
 	{"MissingTable", testMissingTable},
 	{"Tags", testTags},
+	{"Addresses", testAddresses},
 	{"TracesOfACallerAreBounded", testTracesOfACallerAreBounded},
 	{"TracesAreErased", testTracesAreErased},
 	{"TracesExpire", testTracesExpire},

@@ -20,6 +20,12 @@ var (
 	CancelAsAnswered func(local any)
 	// SavedAddition returns the address of a field of a *client.Saved.
 	SavedAddition func(saved any) **protocol.Addition
+	// Address is a method of a *client.LocalInvitation.
+	Address func(local any) *protocol.Address
+	// SetGrant is a method of a *client.GroupInvitation.
+	SetGrant func(group any, grant string) error
+	// SavedGrant returns the address of a field of a *client.Saved.
+	SavedGrant func(saved any) *string
 	// SetAddition is a method of a *client.LocalInvitation.
 	SetAddition func(local any, a *protocol.Addition) error
 )

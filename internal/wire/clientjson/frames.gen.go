@@ -427,6 +427,10 @@ func (e *encoder) writeLogin(m *clientpb.Login) {
 		e.name(`"groups":`)
 		e.bool(v)
 	}
+	if v := m.GetObeysRelayOnly(); v {
+		e.name(`"obeysRelayOnly":`)
+		e.bool(v)
+	}
 	e.end('}')
 }
 
@@ -481,6 +485,9 @@ func (d *decoder) readLogin(m *clientpb.Login) *clientpb.Login {
 		case "groups":
 			d.once(&seen, 14)
 			m.Groups = d.bool()
+		case "obeysRelayOnly", "obeys_relay_only":
+			d.once(&seen, 15)
+			m.ObeysRelayOnly = d.bool()
 		default:
 			d.fail()
 		}
@@ -1591,6 +1598,14 @@ func (e *encoder) writeSend(m *clientpb.Send) {
 		e.name(`"open":`)
 		e.bool(v)
 	}
+	if v := m.GetGrant(); v != "" {
+		e.name(`"grant":`)
+		e.string(v)
+	}
+	if v := m.GetFollowsAddress(); v {
+		e.name(`"followsAddress":`)
+		e.bool(v)
+	}
 	e.end('}')
 }
 
@@ -1634,6 +1649,12 @@ func (d *decoder) readSend(m *clientpb.Send) *clientpb.Send {
 		case "open":
 			d.once(&seen, 11)
 			m.Open = d.bool()
+		case "grant":
+			d.once(&seen, 12)
+			m.Grant = d.string()
+		case "followsAddress", "follows_address":
+			d.once(&seen, 13)
+			m.FollowsAddress = d.bool()
 		default:
 			d.fail()
 		}
@@ -2124,6 +2145,10 @@ func (e *encoder) writeAnswer(m *clientpb.Answer) {
 		e.name(`"message":`)
 		e.string(v)
 	}
+	if v := m.GetAddress(); v != nil {
+		e.name(`"address":`)
+		e.writeAddress(v)
+	}
 	e.end('}')
 }
 
@@ -2155,6 +2180,82 @@ func (d *decoder) readAnswer(m *clientpb.Answer) *clientpb.Answer {
 		case "message":
 			d.once(&seen, 7)
 			m.Message = d.string()
+		case "address":
+			d.once(&seen, 8)
+			m.Address = d.readAddress(new(clientpb.Address))
+		default:
+			d.fail()
+		}
+	}
+	return m
+}
+
+func (e *encoder) writeAddress(m *clientpb.Address) {
+	e.begin('{')
+	if list := m.GetCallees(); len(list) > 0 {
+		e.name(`"callees":`)
+		e.begin('[')
+		for _, v := range list {
+			e.writeAddressCallee(v)
+		}
+		e.end(']')
+	}
+	if v := m.GetGroup(); v != "" {
+		e.name(`"group":`)
+		e.string(v)
+	}
+	if v := m.GetGrant(); v != "" {
+		e.name(`"grant":`)
+		e.string(v)
+	}
+	e.end('}')
+}
+
+func (d *decoder) readAddress(m *clientpb.Address) *clientpb.Address {
+	var seen uint64
+	for d.begin('{'); d.more('}'); {
+		switch string(d.name()) {
+		case "callees":
+			d.once(&seen, 0)
+			for d.begin('['); d.more(']'); {
+				m.Callees = append(m.Callees, d.readAddressCallee(new(clientpb.AddressCallee)))
+			}
+		case "group":
+			d.once(&seen, 1)
+			m.Group = d.string()
+		case "grant":
+			d.once(&seen, 2)
+			m.Grant = d.string()
+		default:
+			d.fail()
+		}
+	}
+	return m
+}
+
+func (e *encoder) writeAddressCallee(m *clientpb.AddressCallee) {
+	e.begin('{')
+	if v := m.GetUser(); v != "" {
+		e.name(`"user":`)
+		e.string(v)
+	}
+	if v := m.GetKey(); v != "" {
+		e.name(`"key":`)
+		e.string(v)
+	}
+	e.end('}')
+}
+
+func (d *decoder) readAddressCallee(m *clientpb.AddressCallee) *clientpb.AddressCallee {
+	var seen uint64
+	for d.begin('{'); d.more('}'); {
+		switch string(d.name()) {
+		case "user":
+			d.once(&seen, 0)
+			m.User = d.string()
+		case "key":
+			d.once(&seen, 1)
+			m.Key = d.string()
 		default:
 			d.fail()
 		}
@@ -2220,6 +2321,10 @@ func (e *encoder) writeLocalView(m *clientpb.LocalView) {
 		e.name(`"calleePicture":`)
 		e.string(v)
 	}
+	if v := m.GetRelayOnly(); v {
+		e.name(`"relayOnly":`)
+		e.bool(v)
+	}
 	e.end('}')
 }
 
@@ -2269,6 +2374,9 @@ func (d *decoder) readLocalView(m *clientpb.LocalView) *clientpb.LocalView {
 		case "calleePicture", "callee_picture":
 			d.once(&seen, 13)
 			m.CalleePicture = d.string()
+		case "relayOnly", "relay_only":
+			d.once(&seen, 14)
+			m.RelayOnly = d.bool()
 		default:
 			d.fail()
 		}
@@ -2346,6 +2454,10 @@ func (e *encoder) writeRemoteView(m *clientpb.RemoteView) {
 		e.name(`"roster":`)
 		e.writeRoster(v)
 	}
+	if v := m.GetRelayOnly(); v {
+		e.name(`"relayOnly":`)
+		e.bool(v)
+	}
 	e.end('}')
 }
 
@@ -2404,6 +2516,9 @@ func (d *decoder) readRemoteView(m *clientpb.RemoteView) *clientpb.RemoteView {
 		case "roster":
 			d.once(&seen, 16)
 			m.Roster = d.readRoster(new(clientpb.Roster))
+		case "relayOnly", "relay_only":
+			d.once(&seen, 17)
+			m.RelayOnly = d.bool()
 		default:
 			d.fail()
 		}
@@ -3481,6 +3596,10 @@ func (e *encoder) writeOngoingCall(m *clientpb.OngoingCall) {
 		e.name(`"cameraOff":`)
 		e.bool(v)
 	}
+	if v := m.GetRelayOnly(); v {
+		e.name(`"relayOnly":`)
+		e.bool(v)
+	}
 	e.end('}')
 }
 
@@ -3533,6 +3652,9 @@ func (d *decoder) readOngoingCall(m *clientpb.OngoingCall) *clientpb.OngoingCall
 		case "cameraOff", "camera_off":
 			d.once(&seen, 14)
 			m.CameraOff = d.bool()
+		case "relayOnly", "relay_only":
+			d.once(&seen, 15)
+			m.RelayOnly = d.bool()
 		default:
 			d.fail()
 		}

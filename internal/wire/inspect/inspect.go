@@ -44,3 +44,18 @@ func WithAddition(a *protocol.Addition, s client.Saved) client.Saved {
 	*clienthook.SavedAddition(&s) = a
 	return s
 }
+
+// Address returns the address with which the node has rejected the last Send of an invitation, or nil.
+func Address(l *client.LocalInvitation) *protocol.Address { return clienthook.Address(l) }
+
+// SetGrant makes a group ring for an address. After Send it returns ALREADY_SENT and changes nothing.
+func SetGrant(g *client.GroupInvitation, grant string) error { return clienthook.SetGrant(g, grant) }
+
+// Grant returns what [SetGrant] had set for a saved group, or "".
+func Grant(s client.Saved) string { return *clienthook.SavedGrant(&s) }
+
+// WithGrant returns s for a group that rings for an address.
+func WithGrant(grant string, s client.Saved) client.Saved {
+	*clienthook.SavedGrant(&s) = grant
+	return s
+}

@@ -49,6 +49,7 @@ type Charter struct {
 	Video          bool
 	ChannelID      string
 	Serial         uint64 // see [protocol.Event.Serial]
+	RelayOnly      bool   // see [invitation.Decision.RelayOnly]
 	Tag            string // see [invitation.Decision.Tag]
 }
 

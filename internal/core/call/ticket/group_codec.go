@@ -21,7 +21,7 @@ func (m *Member) trim(seated *int) {
 // appendTo leaves out Heard, which is soon outdated.
 func (g *Group) appendTo(b []byte) []byte {
 	b = appendTexts(b, string(g.ID[:]), string(g.Caller), string(g.Callee), g.ChannelID)
-	b = appendNumbers(b, g.Started, bit(g.Video), uint64(len(g.Members)))
+	b = appendNumbers(b, g.Started, bit(g.Video)|bit(g.RelayOnly)<<1, uint64(len(g.Members)))
 	seated := 0
 	for _, m := range g.Members {
 		m.trim(&seated)
@@ -36,7 +36,9 @@ func (r *reader) group() *Group {
 	g := new(Group)
 	copy(g.ID[:], r.text())
 	g.Caller, g.Callee, g.ChannelID = invitation.User(r.text()), invitation.User(r.text()), r.text()
-	g.Started, g.Video = r.number(), r.number() != 0
+	g.Started = r.number()
+	flags := r.number()
+	g.Video, g.RelayOnly = flags&1 != 0, flags&2 != 0
 	seated := 0
 	n := r.number()
 	r.failed = r.failed || n > invitation.MaxRoster // a device can write a ticket that is read without its signature

@@ -42,6 +42,7 @@ type Ticket struct {
 	Group    *Group // in a group call it replaces Others
 	Arrived  bool   // with Group: another member knows the holder's seat
 	Rings    []Ring // with Group
+	Roles    Roles
 }
 
 // Identity has the fields of a call of two that its events must not take from a device.
@@ -70,6 +71,7 @@ func (k Keys) Seal(h Holder, t *Ticket) string { return new(Sealer).Seal(k, h, t
 
 // appendTo appends the content of a ticket to an empty buffer.
 func (t *Ticket) appendTo(b, key []byte) []byte {
+	b = t.Roles.appendTo(b)
 	others := t.Others
 	if t.Unpaired != "" { // an empty seat fits no leg, so an older node ignores the ticket during a rolling upgrade
 		others = []Seat{{}}
@@ -155,6 +157,7 @@ func split(text string) (content, mac []byte) {
 func parse(content, key []byte) *Ticket {
 	r := reader{rest: content}
 	t := &Ticket{
+		Roles:    r.roles(),
 		IssuedAt: r.number(), Rank: r.number(), Talk: r.duration(), MaxTalk: r.duration(), LimitVersion: r.number(),
 	}
 	for n := r.number(); n > 0 && !r.failed; n-- {

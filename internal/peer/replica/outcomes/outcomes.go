@@ -20,8 +20,9 @@ type Outcome struct {
 	Callee       invitation.User
 	CalleeDevice invitation.Device // the device that answered
 	ChannelID    string
-	Tag          string // see [invitation.Decision.Tag]
-	Group        string // of a call to several users; "": none
+	Address      invitation.User // see [protocol.Direction]
+	Tag          string          // see [invitation.Decision.Tag]
+	Group        string          // of a call to several users; "": none
 	Outcome      invitation.Outcome
 	Local        invitation.LocalState
 	Code         invitation.LocalError
@@ -62,6 +63,7 @@ func Of(user invitation.User, v *protocol.View, sent, now time.Time) Outcome {
 		Callee:       v.Terms.Callee,
 		CalleeDevice: v.Chosen, ChannelID: v.Terms.ChannelID, Group: v.Terms.Group, Outcome: v.Outcome, Sent: micro(sent),
 		Ended: micro(now), Unattended: v.Unattended, Video: v.Terms.Video, Tag: v.Terms.Tag,
+		Address:       v.Terms.Direction.OrZero().Address,
 		CallerProfile: v.Terms.Profile, CalleeProfile: v.CalleeProfile, Team: IsTeam(v.Terms), Roster: RosterOf(v.Terms),
 	}
 	if user == v.Terms.Caller {

@@ -69,7 +69,7 @@ func New(config Config) *Store {
 		Max: config.Max, Interval: batchInterval, Order: order, Added: s.added, Removed: s.removed,
 		Size: func(o *Outcome) int {
 			return outcomeBytes + rosterBytes(o.Roster) + len(o.Caller) + len(o.Callee) + len(o.ChannelID) + len(o.Group) +
-				len(o.Tag) +
+				len(o.Tag) + len(o.Address) +
 				len(o.CallerProfile.Name) + len(o.CallerProfile.Picture) + len(o.CalleeProfile.Name) + len(o.CalleeProfile.Picture)
 		},
 	})

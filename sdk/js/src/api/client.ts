@@ -8,6 +8,7 @@ import { checkDevice, checkId, checkUrls } from "../wire/check.js";
 import { newCrossing } from "../invitations/crossing.js";
 import { emitter } from "../platform/emitter.js";
 import type { ClientFrame, PushApp, PushRegistration, QueryAnswer, ServerFrame } from "../wire/frames.js";
+import type { Address } from "../wire/frames.js";
 import { newGroup } from "../invitations/group.js";
 import type { Group, GroupInvitation, GroupOptions } from "../invitations/group.js";
 import { checkTerms, newHandle } from "../invitations/invitation.js";
@@ -259,6 +260,10 @@ interface Terms extends Omit<GroupOptions, "open"> {
   conference?: boolean;
   /** The invitation begins an open call. */
   opensCall?: boolean;
+  /** The call goes on with a team if the callee is an address. */
+  followsAddress?: true;
+  /** The callee rings for this address. */
+  address?: Address;
   /** Called when this client confirms an accept, before anything else happens. It may be called again. */
   confirm?: () => void;
 }
@@ -439,7 +444,7 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
   };
 
   const invite = (callee: string, terms: Terms = {}) => {
-    const { content = "", channelId = "", expireMs, noResponseMs, signal, group, confirm } = terms;
+    const { content = "", channelId = "", expireMs, noResponseMs, signal, group, confirm, address } = terms;
     checkTerms(session.user(), callee, terms);
     const wait = session.sendTime(noResponseMs);
     const error = session.open() ? "" : "NOT_LOGGED_IN";
@@ -449,6 +454,9 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
       video: !!terms.video || undefined,
       conference: !!terms.conference || undefined,
       open: terms.opensCall,
+      followsAddress: terms.followsAddress,
+      ...(address && { group: address.group, grant: address.grant }),
+      ...(address && { key: address.callees?.find(({ user }) => user === callee)?.key }),
     };
     const call = session.invitations.invite(callee, content, channelId, timers, wait, error, more, phone.hangingUp());
     call.confirm = confirm;
@@ -470,6 +478,16 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     };
     const allMayAccept = !!(terms.conference || terms.opensCall);
     return newGroup({ user: session.user(), invite: inviteMember, supersede }, callees, allMayAccept);
+  };
+
+  /** Invites one callee for a call, which goes on with a team if that callee is an address. */
+  const dial = (callee: string, terms: Terms) => {
+    const invitation = invite(callee, { ...terms, followsAddress: true });
+    records.get(invitation)!.addressed = (address) => {
+      const users = address.callees!.map(({ user }) => user);
+      phone.redirect(invitation, () => inviteAll(users, { ...terms, address }).invitations);
+    };
+    return invitation;
   };
 
   const needLogin = (method: string) => {
@@ -560,7 +578,7 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
       const callees = ([] as string[]).concat(callee);
       const users = callees.filter((id) => id !== session.user());
       const call = phone.call(users, !!video, !!open, () =>
-        Array.isArray(callee) || open ? inviteAll(callees, terms).invitations : [invite(callee as string, terms)],
+        Array.isArray(callee) || open ? inviteAll(callees, terms).invitations : [dial(callee as string, terms)],
       );
       whenAborted(signal, () => void call.hangUp());
       return call;

@@ -185,8 +185,10 @@ export interface CallBase {
    * A key that is unique in this client, is set from the start and never changes. Use it as the key of a row in a list.
    */
   readonly key: string;
-  /** The other user. In a call to a team it is the first member until one has accepted. */
+  /** The other user. Until somebody accepts, it is the `address` of a call that has one, or the first member of a team. */
   readonly peer: string;
+  /** What the user has dialled, once the node has said that it is an address such as "support". Otherwise empty. */
+  readonly address: string;
   /** The other user's name, or empty if it is unknown. A caller learns it when it rings. Never show it as HTML. */
   readonly peerName: string;
   /** The URL of the other user's picture, or empty. */
@@ -278,7 +280,8 @@ export interface CallBase {
   reportMedia(connected: boolean, user?: string): void;
   /**
    * Resolves to the node's STUN and TURN servers, which may be none, with credentials that have at least half of their
-   * lifetime left. Rejects after 10 s without a node. `connect` from ringfleet/webrtc asks by itself.
+   * lifetime left. Rejects after 10 s without a node. `connect` from ringfleet/webrtc asks by itself. The result
+   * has `iceTransportPolicy` if the call must use the relay, so it waits until the node has accepted or offered the call.
    */
   iceConfiguration(): Promise<IceConfiguration>;
   /** Tells the other side whether the user has put the call on hold. The user stays busy. */

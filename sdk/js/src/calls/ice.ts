@@ -6,12 +6,18 @@
 
 import type { Session } from "../session/session.js";
 import type { IceAnswer } from "../wire/frames.js";
-import type { IceConfiguration } from "./call.js";
+import type { Call, IceConfiguration } from "./call.js";
 
 const timeoutMs = 10_000;
 
+export const relayKey: unique symbol = /* @__PURE__ */ Symbol.for("ringfleet.relay");
+
+/** Resolves to whether the back end has demanded the relay for a call, as soon as the node has said so. */
+export const mustUseRelay = (call: Call): Promise<boolean> | undefined =>
+  (call as { [relayKey]?: () => Promise<boolean> })[relayKey]?.();
+
 /** Returns the function `iceConfiguration` for one call. */
-export function iceRequests(session: Session): () => Promise<IceConfiguration> {
+export function iceRequests(session: Session, relayOnly: () => Promise<boolean>): () => Promise<IceConfiguration> {
   /** The time is from the wall clock, because credentials also expire while the device sleeps. */
   let kept: { configuration: IceConfiguration; askedAt: number; ttlMs: number } | undefined;
   let pending: Promise<IceConfiguration> | undefined;
@@ -39,5 +45,8 @@ export function iceRequests(session: Session): () => Promise<IceConfiguration> {
     }
   };
 
-  return () => (pending ??= request().finally(() => (pending = undefined)));
+  return async () => {
+    const configuration = await (pending ??= request().finally(() => (pending = undefined)));
+    return (await relayOnly()) ? { ...configuration, iceTransportPolicy: "relay" } : configuration;
+  };
 }

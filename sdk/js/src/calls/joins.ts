@@ -135,6 +135,7 @@ export function newJoins(host: JoinsHost) {
     const { id, direction, peer, channelId, peerName, peerPicture, video } = describe(view.joined!);
     const record = session.invitations.answeredEarlier(direction === "outgoing", id, peer, channelId);
     record.roster = view.joined!.roster;
+    record.relayOnly = view.joined!.relayOnly;
     const call = phone.joined(host.invitationOf({ ...record, peerName, peerPicture, video }), view, !!seat.afterReload);
     // The page before a reload may know of more than the nodes do.
     if (seat.hold) call.hold(true);

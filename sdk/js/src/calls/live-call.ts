@@ -15,7 +15,7 @@ import { checkId, invalid, repairText } from "../wire/check.js";
 import { emitter } from "../platform/emitter.js";
 import type { CallMessage, LegEnd, LegFrame, LegView, RosterFrame } from "../wire/frames.js";
 import type { IncomingInvitation, Invitation } from "../invitations/invitation.js";
-import { iceRequests } from "./ice.js";
+import { iceRequests, relayKey } from "./ice.js";
 import * as legs from "./leg.js";
 import type { Leg } from "./leg.js";
 import { hasConnected, newMedia, reportMedia, silenceOf } from "./media.js";
@@ -69,6 +69,8 @@ export interface LiveCall {
   holdUntil(decided: Promise<unknown>): void;
   /** Continues the call with an invitation of the other user instead of its own, and accepts that invitation. */
   join(invitation: IncomingInvitation): void;
+  /** Continues the call with the team that rings for its callee, which is an address. */
+  redirect(team: readonly Invitation[]): void;
 }
 
 /** An invitation of the call with its leg. */
@@ -125,6 +127,8 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
   const events = emitter<CallEvents>();
   const answered = deferred<CallOutcome>();
   const ended = deferred<CallEnd>();
+  /** Resolves when the node has said whether the call must use the relay. */
+  const described = deferred<void>(); // eslint-disable-line @typescript-eslint/no-invalid-void-type
   const media = newMedia();
   const adds = newAdds(host);
 
@@ -152,6 +156,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
   /** `members` as JSON, to notice a change. */
   let shownMembers = "";
   let inbox: Received[] = [];
+  let address = "";
   let holds = 0;
   let hungUp = false;
   let audioOnly = false;
@@ -163,6 +168,9 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
   let shown = "";
   let shownMedia = media.state;
   let limit: { ms?: number; endsAt?: Date } = {};
+
+  /** Whether the app sees the address instead of the users who ring for it. */
+  const showsAddress = () => !!address && main.leg.caller && !main.leg.answeredAt;
 
   const isOnline = () => !!session.welcome();
 
@@ -310,6 +318,10 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
   const currentMembers = (): readonly Member[] => {
     const { leg, invitation } = main;
     if (leg.roster) return leg.roster.members.map(markCancelable);
+    if (showsAddress())
+      return invitedMembers(invitations)
+        .slice(0, 1)
+        .map((member) => ({ ...member, user: address }));
     if (!leg.answeredAt) return invitedMembers(invitations);
     const seat = end ? "left" : peerState === "reconnecting" ? peerState : "connected";
     const legId = legs.peerStream(leg)?.legId ?? 0;
@@ -359,9 +371,10 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     if (media.state !== shownMedia) events.emit("media", (shownMedia = media.state!));
     const ms = leg.answeredAt ? leg.maxTalkMs : undefined;
     if (ms !== limit.ms) limit = { ms, endsAt: ms ? new Date(Date.now() + ms - call.talkMs) : undefined };
-    const { id, content, peerName, peerPicture, video, peerHeld, qualityReason, joinable } = call;
+    const { id, address: dialed, content, peerName, peerPicture, video, peerHeld, qualityReason, joinable } = call;
     const group = [shownMembers, call.canAdd, leg.room?.url, leg.room?.token];
     const details = [
+      dialed,
       peerName,
       peerPicture,
       video,
@@ -386,6 +399,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
   const update = () => {
     open.forEach(updateLeg);
     if (!outcome) decideOutcome();
+    if (outcome || branches.some(({ record }) => record.id && !record.expected)) described.resolve();
     if (isOnline()) sendAllMessages();
     open.forEach(({ leg }) => sendAcks(leg, now()));
     updateEarly();
@@ -435,6 +449,8 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
   /** Whether this is an open call that goes on without this user, so that its first invitations may ring on. */
   const goesOn = () => call.open && members.filter(isSeated).length > 1;
 
+  const relayOnly = () => described.promise.then(() => branches.some(({ record }) => record.relayOnly));
+
   const legOf = (id: string | undefined) => Array.from(open).find(({ leg }) => leg.id === id)?.leg;
 
   const call = {
@@ -448,7 +464,10 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
       return main.invitation.callUuid;
     },
     get peer() {
-      return main.invitation.peer;
+      return showsAddress() ? address : main.invitation.peer;
+    },
+    get address() {
+      return address;
     },
     get peerName() {
       return main.invitation.peerName;
@@ -546,7 +565,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     takeBack: adds.takeBack,
     cancelAdd: (user): void => adds.cancel(call, user),
     reportMedia: (connected: boolean, user?: string) => changeMedia(() => reportMember(connected, user)),
-    iceConfiguration: iceRequests(session),
+    iceConfiguration: iceRequests(session, relayOnly),
     hold: (held: unknown) => changeMedia(() => (media.held = !!held)),
     mute: (muted: unknown) => changeMedia(() => (media.muted = !!muted)),
     setCameraOff: (off: unknown) => changeMedia(() => (media.cameraOff = !!off)),
@@ -605,6 +624,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     },
   } as Call;
   Object.defineProperty(call, earlyKey, { value: early.channel, configurable: true });
+  Object.defineProperty(call, relayKey, { value: relayOnly, configurable: true });
 
   const live: LiveCall = {
     call,
@@ -682,6 +702,13 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
       invitations = [invitation];
       mail.keepThrough = 0;
       void invitation.accept();
+    },
+    redirect(team) {
+      address = main.invitation.peer;
+      branches = team.map(newBranch);
+      branches.forEach((branch) => open.add(branch));
+      main = branches[0]!;
+      invitations = team;
     },
   };
   return live;

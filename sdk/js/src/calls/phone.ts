@@ -217,6 +217,15 @@ export function newPhone(host: PhoneHost) {
       return add([invitation], view);
     },
 
+    /** Continues the call of an invitation to an address with the invitations that `invite` sends. */
+    redirect(dialed: Invitation, invite: () => readonly Invitation[]) {
+      const live = owners.get(dialed)!;
+      if (live.call.invitation !== dialed) return; // it has joined a crossing call
+      const team = invite();
+      team.forEach((invitation) => owners.set(invitation, live));
+      live.redirect(team);
+    },
+
     /** Whether an invitation belongs to a call. */
     owns: (invitation: Invitation) => owners.has(invitation),
 
@@ -250,10 +259,11 @@ export function newPhone(host: PhoneHost) {
     call(users: readonly string[], video: boolean, open: boolean, invite: () => readonly Invitation[]): Call {
       const wanted = new Set(users);
       const merges = (i: Invitation) => !open && wanted.has(i.peer) && !host.recordOf(i).separate;
-      const same = ({ direction, invitation, invitations }: Call) =>
-        direction === "incoming"
-          ? merges(invitation)
-          : invitations.length === wanted.size && invitations.every((i) => wanted.has(i.peer));
+      const same = ({ direction, invitation, invitations, address }: Call) => {
+        if (direction === "incoming") return merges(invitation);
+        const dialed = address ? [address] : invitations.map(({ peer }) => peer);
+        return dialed.length === wanted.size && dialed.every((user) => wanted.has(user));
+      };
       const ringing = host.live().find((i): i is IncomingInvitation => rings(i) && merges(i));
       const call =
         calls.find((c) => !c.outcome && c.state !== "ending" && c.open === open && same(c)) ??

@@ -9,7 +9,17 @@
  */
 
 import type { Clock } from "../platform/clock.js";
-import type { Answer, ClientFrame, Report, Request, RequestKind, ServerFrame, Timers, View } from "../wire/frames.js";
+import type {
+  Address,
+  Answer,
+  ClientFrame,
+  Report,
+  Request,
+  RequestKind,
+  ServerFrame,
+  Timers,
+  View,
+} from "../wire/frames.js";
 import {
   cancel,
   ended,
@@ -57,6 +67,10 @@ export interface InvitationRecord extends Machine {
   separate: boolean;
   /** Callee: the invitation rings even during a call. */
   interrupts: boolean;
+  /** The media of the call must go through TURN. */
+  relayOnly?: boolean;
+  /** Caller: called before the invitation fails because its callee is an address. */
+  addressed?: (address: Address) => void;
   /** Callee: the members of the group call into which the invitation leads. */
   roster?: View["roster"];
   returned?: { from: string; fromName?: string; reason: string };
@@ -208,6 +222,7 @@ const learnDetails = (c: InvitationRecord, view: View) => {
     video: view.video,
     separate: view.separate || !!view.roster,
     interrupts: view.interrupts,
+    relayOnly: view.relayOnly,
   };
   for (const [name, value] of Object.entries(details))
     if (value && value !== c[name as keyof typeof details]) Object.assign(c, { [name]: value, dirty: true });
@@ -537,6 +552,7 @@ export function newInvitationTable(host: Host) {
       if (u && u.id && u.caller && (ended(u) || (!error && u.state > 0))) applyUpdate(c, u, view);
       else if (!error) applyUpdate(c, readView({ invitationId: a.invitationId, state: localStates[State.Sent] }, true));
       if (error) {
+        if (a.address?.callees?.length && !c.ending) c.addressed?.(a.address);
         const out = rejected(c, error);
         applyOutput(c, ended(c) ? out : fail(c, error, ""), a);
       }
@@ -600,7 +616,7 @@ export function newInvitationTable(host: Host) {
       timers: Timers | undefined,
       sendFor: number,
       error = "",
-      more?: Pick<Request, "group" | "video" | "conference" | "open">,
+      more?: Pick<Request, "group" | "video" | "conference" | "open" | "key" | "grant" | "followsAddress">,
       after: Promise<unknown> = Promise.resolve(),
     ) {
       host.checkSleep(); // a sleep that came before this call must not count for it

@@ -37,6 +37,8 @@ export interface EventData {
   /** The same in all invitations of a call to several users. */
   group?: string;
   channel_id?: string;
+  /** What the caller has dialled, if the callee rings for an address. */
+  address?: string;
   /** The tag from may-invite or from the request to the API. Do not pass it on to a device. */
   tag?: string;
   /** Only with `--events-content`, like `response` and `text`. */

@@ -224,6 +224,8 @@ export interface Invitation {
   callId?: string;
   /** The tag that may-invite or the request to the API has given the call. */
   tag?: string;
+  /** What the caller has dialed, if the callee rings for an address. */
+  address?: string;
 }
 
 /** CallMember is another user of a group call. */
@@ -294,6 +296,23 @@ export interface Timers {
 /** SendInvitationResponse has the invitation in its current state. */
 export interface SendInvitationResponse {
   invitation?: Invitation;
+  /** Present instead of invitation if the callee is an address: the call to its users. GroupService takes its key. */
+  group?: Group;
+}
+
+/** Group is one call to several users. */
+export interface Group {
+  caller?: string;
+  /** The key that it was sent with, or the name that the phone gave it. */
+  key?: string;
+  /**
+   * The state of the whole call. It is ACCEPTED_BY_REMOTE once a callee has accepted. Otherwise, while a callee may
+   * still answer, it is RECEIVED_BY_REMOTE if the call rang for any callee, and SENT_TO_REMOTE if not. After that it is
+   * the outcome of the last invitation to end.
+   */
+  localState?: LocalInvitationState;
+  /** The newest invitation of each callee, sorted by callee. */
+  invitations?: Invitation[];
 }
 
 /** CancelInvitationRequest names an invitation. */
@@ -373,21 +392,6 @@ export interface SendGroupResponse {
   group?: Group;
   /** Only in the answer to the request that made the call. */
   notCalled?: NotCalled[];
-}
-
-/** Group is one call to several users. */
-export interface Group {
-  caller?: string;
-  /** The key that it was sent with, or the name that the phone gave it. */
-  key?: string;
-  /**
-   * The state of the whole call. It is ACCEPTED_BY_REMOTE once a callee has accepted. Otherwise, while a callee may
-   * still answer, it is RECEIVED_BY_REMOTE if the call rang for any callee, and SENT_TO_REMOTE if not. After that it is
-   * the outcome of the last invitation to end.
-   */
-  localState?: LocalInvitationState;
-  /** The newest invitation of each callee, sorted by callee. */
-  invitations?: Invitation[];
 }
 
 /** NotCalled is a callee who is not called, and why. */
@@ -523,6 +527,8 @@ export interface OngoingCall {
   hold?: boolean;
   muted?: boolean;
   cameraOff?: boolean;
+  /** As in LocalView. */
+  relayOnly?: boolean;
 }
 
 /** Roster has the other users of a group call. */

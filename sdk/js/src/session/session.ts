@@ -410,7 +410,7 @@ export function newSession(host: SessionHost) {
     const setting = busy.forLogin();
     const frame = { minVersion: 1, maxVersion: 1, user: user() || undefined, device: host.device, heartbeat: true };
     const extras = { ...host.profile, ...(host.groups?.() && { groups: true }), ...(setting && { busy: setting }) };
-    const first = { ...frame, ...extras };
+    const first = { ...frame, ...extras, obeysRelayOnly: true };
     if (!lastWelcome || !resumable) return first;
     const room = maxBytes - token.length - jsonBytes(extras) - loginBytes;
     const { stamp } = lastWelcome;

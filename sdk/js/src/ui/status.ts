@@ -31,9 +31,9 @@ const failures: Partial<Record<FailureCode, TextKey>> = {
 export const nameOf = (names: Names, { peer, peerName }: Pick<Call, "peer" | "peerName">): string =>
   names.of(peer, peerName);
 
-/** Returns the invitations of a call to a team, until a member has accepted. */
+/** Returns the invitations of a call to a team, until a member has accepted. An address hides its team. */
 export const teamOf = (call: Call): readonly Invitation[] =>
-  call.invitations.length > 1 && call.outcome?.outcome !== "accepted" ? call.invitations : [];
+  call.invitations.length > 1 && !call.address && call.outcome?.outcome !== "accepted" ? call.invitations : [];
 
 export const memberName = (names: Names, { user, name }: Member): string => names.of(user, name);
 
@@ -137,7 +137,7 @@ export function statusOf(line: Line): [ScreenState, TextKey] {
   if (line.rings) return ["incoming", call.video ? "incomingVideo" : "incomingAudio"];
   if (call.state === "ringing") return ["calling", "ringing"];
   if (call.state === "sending") {
-    const offline = call.invitations.every((i) => i.direction === "outgoing" && i.calleeOffline);
+    const offline = call.invitations.every((i) => i.outcome ?? (i.direction === "outgoing" && i.calleeOffline));
     return ["calling", offline ? "calleeOffline" : "calling"];
   }
   if (waitsForRing(call)) return ["connecting", isTransferred(call) ? "beingTransferred" : "ringing"];

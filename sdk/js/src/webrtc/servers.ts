@@ -5,6 +5,7 @@
  */
 
 import type { Call, IceConfiguration } from "../calls/call.js";
+import { mustUseRelay } from "../calls/ice.js";
 
 export interface ServerUpdates {
   /** Brings the servers and their credentials up to date. Resolves to false if no node has answered. */
@@ -16,7 +17,7 @@ export interface ServerUpdates {
 const relaysOf = ({ iceServers }: IceConfiguration) =>
   iceServers.flatMap(({ urls }) => urls).filter((url) => /^turns?:/i.test(url));
 
-/** A connection that has servers of the app is left alone. */
+/** A connection that has servers of the app keeps them. It still uses only their relays if the call demands that. */
 export function serverUpdates(call: Call, connection: RTCPeerConnection, wanted?: boolean): ServerUpdates {
   // react-native-webrtc cannot return its configuration.
   const current = () => (connection as Partial<RTCPeerConnection>).getConfiguration?.();
@@ -32,13 +33,19 @@ export function serverUpdates(call: Call, connection: RTCPeerConnection, wanted?
 
   if (isWanted()) void ask(); // the answer is then ready at the accept
   const update = async () => {
-    if (!applied && !isWanted()) return true;
+    if (!applied && !isWanted()) {
+      const relayOnly = await mustUseRelay(call);
+      if (relayOnly && connection.signalingState !== "closed")
+        connection.setConfiguration({ ...current(), iceTransportPolicy: "relay" });
+      return true;
+    }
     const configuration = await ask();
     if (!configuration || connection.signalingState === "closed") return !!configuration;
     if (relaysOf(configuration).some((url) => !relays.includes(url))) outdated = gathering();
     relays = relaysOf(configuration);
     const text = JSON.stringify(configuration);
-    if (configuration.iceServers.length && text !== applied) {
+    const saysSomething = configuration.iceServers.length > 0 || !!configuration.iceTransportPolicy;
+    if (saysSomething && text !== applied) {
       connection.setConfiguration({ ...current(), ...configuration });
       applied = text;
     }

@@ -57,6 +57,7 @@ export interface View extends CallerFields {
   separate?: boolean;
   interrupts?: boolean;
   roster?: RosterFrame;
+  relayOnly?: boolean;
 }
 
 /** A `word`: a device's report on an invitation. Exactly one field besides the id is set. */
@@ -91,12 +92,21 @@ export interface Request {
   video?: boolean;
   conference?: boolean;
   open?: boolean;
+  grant?: string;
+  followsAddress?: boolean;
   busy?: boolean;
   answeredElsewhere?: boolean;
   resumed?: { state?: string; remainingMs?: number; confirmedDevice?: string };
 }
 
 export type RequestKind = "send" | "cancel" | "accept" | "refuse" | "query";
+
+/** The team that rings for the callee of a Send (docs/clients/protocol.md, "Addresses"). */
+export interface Address {
+  callees?: { user: string; key: string }[];
+  group: string;
+  grant: string;
+}
 
 export interface Answer {
   requestId?: string;
@@ -107,6 +117,7 @@ export interface Answer {
   remote?: View;
   cause?: string;
   message?: string;
+  address?: Address;
 }
 
 export interface Welcome {
@@ -407,6 +418,7 @@ export interface Login {
   missedWelcomes?: number;
   heartbeat: boolean;
   groups?: boolean;
+  obeysRelayOnly: boolean;
   busy?: BusyFrame;
 }
 
@@ -455,6 +467,7 @@ export interface OngoingCallFrame {
   hold?: boolean;
   muted?: boolean;
   cameraOff?: boolean;
+  relayOnly?: boolean;
 }
 
 export interface OngoingAnswer extends QueryAnswer {
