@@ -86,7 +86,7 @@ type Data struct {
 
 	// Address is what the caller has dialed, if the callee rings for an address.
 	// In the events of an invitation, group_ended.
-	Address invitation.User `json:"address,omitempty"`
+	Address string `json:"address,omitempty"`
 
 	// Tag is the text that may-invite or the request to the API has given the call. Do not pass it on to a device.
 	// In the events of an invitation, group_ended, call_ended, member_joined, member_left.

@@ -17,8 +17,10 @@ import (
 type Directions interface {
 	// Supported reports whether all nodes of the cluster keep the direction of a call.
 	Supported() bool
-	// Keys returns the secrets for grants.
-	Keys() ticket.Keys
+	// Seal returns the text of the grant that answers a question about an address.
+	Seal(q *invitation.Question, g *Grant) string
+	// Open returns the grant of a send, or nil if it is not genuine or does not fit the send. It may have expired.
+	Open(user invitation.User, device invitation.Device, send *protocol.Call) *Grant
 	// Timers returns the timers of an invitation that sets none.
 	Timers() invitation.Timers
 	// Admit stands in for Config.Decide in a question about one user of an address. d is the answer about the address.
@@ -27,35 +29,35 @@ type Directions interface {
 	CanWake(ctx context.Context, user invitation.User) bool
 }
 
-// ruling is the hook's answer about a send, in the form in which the gateway applies it.
-type ruling struct {
+// Grant is the hook's answer about a send, in the form in which the gateway applies it.
+type Grant struct {
 	invitation.Decision
 
-	direction *protocol.Direction
-	askedAt   time.Time
+	Direction *protocol.Direction // nil: none
+	AskedAt   time.Time
+	ExpiresAt time.Time // only for an address
 }
 
-// rule returns the ruling about a send. The Error of the answer is OK if the send may go on.
-func (g *Gateway) rule(q invitation.Question, send *protocol.Call) (protocol.Answer, ruling) {
+// rule returns the hook's answer about a send. The grant is valid if the Error of the answer is OK.
+func (g *Gateway) rule(q invitation.Question, send *protocol.Call) (protocol.Answer, Grant) {
 	if send.Grant != "" {
 		return g.redeem(q, send)
 	}
-	r := ruling{askedAt: g.config.WallClock()}
-	var a protocol.Answer
-	a, r.Decision = g.mayCall(q)
-	r.direction = protocol.DirectionOf(&r.Decision)
-	isDirected := r.direction != nil || r.Address != nil
+	askedAt := g.config.WallClock()
+	a, d := g.mayCall(q)
+	grant := Grant{Decision: d, Direction: protocol.DirectionOf(&d), AskedAt: askedAt}
+	isDirected := grant.Direction != nil || d.Address != nil
 	if a.Error != invitation.OK || !isDirected {
-		return a, r
+		return a, grant
 	}
-	if why := g.cannotDirect(q.Caller, &r.Decision); why != nil {
+	if why := g.cannotDirect(q.Caller, &d); why != nil {
 		g.sampledLog.Log(slog.LevelWarn, "direction", "call refused: "+why.Text())
-		return protocol.Answer{Error: invitation.Forbidden, Refusal: why}, r
+		return protocol.Answer{Error: invitation.Forbidden, Refusal: why}, Grant{}
 	}
-	if r.Address != nil {
-		return g.redirect(&q, send, &r), r
+	if d.Address != nil {
+		return g.redirect(q, send, grant), Grant{}
 	}
-	return a, r
+	return a, grant
 }
 
 // cannotDirect returns why the nodes cannot do what a decision directs, or nil.
@@ -72,57 +74,49 @@ func (g *Gateway) cannotDirect(caller invitation.User, d *invitation.Decision) *
 }
 
 // redirect rejects a send to an address. If the device can go on with a team, the answer says how.
-func (g *Gateway) redirect(q *invitation.Question, send *protocol.Call, r *ruling) protocol.Answer {
+func (g *Gateway) redirect(q invitation.Question, send *protocol.Call, grant Grant) protocol.Answer {
 	a := protocol.Answer{Error: invitation.Forbidden, Refusal: invitation.IsAddress.Refusal()}
 	follows := send.FollowsAddress || q.Device == invitation.Agent
 	switch {
 	case !follows, send.Group != "", send.Adds != nil, send.Continues():
-	case len(r.Address.Ring) == 0:
+	case len(grant.Address.Ring) == 0:
 		a.Refusal = invitation.NobodyToRing.Refusal()
 	default:
+		direction := grant.Direction.OrZero()
+		direction.Address, grant.Direction = q.Callee, &direction
 		t := send.Timers.Or(g.config.Directions.Timers())
-		ringEnds := g.config.WallClock().Add(t.NoResponse + t.Expire + t.AcceptWindow + t.Grace)
-		granted := newGrant(q, &r.Decision, r.askedAt, ringEnds)
+		grant.ExpiresAt = g.config.WallClock().Add(t.NoResponse + t.Expire + t.AcceptWindow + t.Grace)
 		a.Address = &protocol.Address{
-			Callees: r.Address.Ring, Group: granted.group(),
-			Grant: granted.seal(g.config.Directions.Keys(), q.Caller, q.Device),
+			Callees: grant.Address.Ring, Group: q.ID.String(), Grant: g.config.Directions.Seal(&q, &grant),
 		}
 	}
 	return a
 }
 
 // redeem is rule for a send with a grant. The hook is not asked again.
-func (g *Gateway) redeem(q invitation.Question, send *protocol.Call) (protocol.Answer, ruling) {
-	granted, ok := g.openGrant(q.Caller, q.Device, send)
-	if !ok || !granted.covers(send, g.config.WallClock()) {
-		return protocol.Answer{Error: invitation.Forbidden, Refusal: invitation.GrantInvalid.Refusal()}, ruling{}
+func (g *Gateway) redeem(q invitation.Question, send *protocol.Call) (protocol.Answer, Grant) {
+	grant := g.openGrant(q.Caller, q.Device, send)
+	if grant == nil || g.config.WallClock().After(grant.ExpiresAt) {
+		return protocol.Answer{Error: invitation.Forbidden, Refusal: invitation.GrantInvalid.Refusal()}, Grant{}
 	}
-	r := ruling{direction: granted.direction(), askedAt: time.UnixMilli(granted.m.GetAskedAtMs())}
-	var a protocol.Answer
-	a, r.Decision = g.ask(q, func(ctx context.Context, q invitation.Question) (invitation.Decision, error) {
-		r.direction.Wakeable = g.config.Directions.CanWake(ctx, q.Callee)
-		return g.config.Directions.Admit(ctx, q, granted.decision())
+	a, _ := g.ask(q, func(ctx context.Context, q invitation.Question) (invitation.Decision, error) {
+		grant.Direction.Wakeable = g.config.Directions.CanWake(ctx, q.Callee)
+		return g.config.Directions.Admit(ctx, q, grant.Decision)
 	})
-	if a.Error == invitation.OK {
-		r.Decision = granted.decision() // AllowUndecided must not drop its limit and its tag
-	}
-	return a, r
+	return a, *grant
 }
 
-func (g *Gateway) openGrant(user invitation.User, device invitation.Device, send *protocol.Call) (grant, bool) {
-	if g.config.Directions == nil {
-		return grant{}, false
+func (g *Gateway) openGrant(user invitation.User, device invitation.Device, send *protocol.Call) *Grant {
+	if send.Grant == "" || g.config.Directions == nil {
+		return nil
 	}
-	return openGrant(g.config.Directions.Keys(), user, device, send.Grant)
+	return g.config.Directions.Open(user, device, send)
 }
 
 // directedAgain returns a send that the API resumes, with the direction that its invitation has had.
 func (g *Gateway) directedAgain(user invitation.User, send *protocol.Call) *protocol.Call {
-	if send.Grant == "" {
-		return ticket.Directed(send, send.Direction)
+	if grant := g.openGrant(user, invitation.Agent, send); grant != nil {
+		return ticket.Directed(send, grant.Direction)
 	}
-	if granted, ok := g.openGrant(user, invitation.Agent, send); ok {
-		return ticket.Directed(send, granted.direction())
-	}
-	return send
+	return ticket.Directed(send, send.Direction)
 }

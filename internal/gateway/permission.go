@@ -53,24 +53,24 @@ func (g *Gateway) askAboutSend(
 	if adds := up.Call.Adds; adds != nil && device == invitation.Agent {
 		q.Session = adds.Session
 	}
-	a, limits := g.rule(q, up.Call)
+	a, grant := g.rule(q, up.Call)
 	if a.Error != invitation.OK {
 		return a
 	}
-	up.Call = ticket.Directed(up.Call, limits.direction)
+	up.Call = ticket.Directed(up.Call, grant.Direction)
 	if up.Call.Grant != "" { // Directed has made a copy
-		up.Call.AskedAt = limits.askedAt.UnixMilli()
+		up.Call.AskedAt = grant.AskedAt.UnixMilli()
 	}
-	if limits.Tag != up.Call.Tag {
-		up.Call = ticket.Tagged(up.Call, limits.Tag)
+	if grant.Tag != up.Call.Tag {
+		up.Call = ticket.Tagged(up.Call, grant.Tag)
 	}
-	if limits.MaxTalk == 0 && limits.MaxStay == 0 {
+	if grant.MaxTalk == 0 && grant.MaxStay == 0 {
 		return a
 	}
 	up.Call = new(*up.Call) // an in-process client still uses the original
-	up.Call.MaxTalkSeconds = uint32(limits.MaxTalk / time.Second)
-	if up.Call.Adds != nil && limits.MaxStay != 0 {
-		up.Call.Adds = ticket.LimitStay(up.Call.Adds, q.Callee, limits.MaxStay)
+	up.Call.MaxTalkSeconds = uint32(grant.MaxTalk / time.Second)
+	if up.Call.Adds != nil && grant.MaxStay != 0 {
+		up.Call.Adds = ticket.LimitStay(up.Call.Adds, q.Callee, grant.MaxStay)
 	}
 	return a
 }

@@ -4,7 +4,9 @@ import (
 	"context"
 
 	"github.com/ringfleet/ringfleet/cluster"
-	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
+	"github.com/ringfleet/ringfleet/internal/gateway"
+	"github.com/ringfleet/ringfleet/internal/node/grants"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -16,8 +18,15 @@ func (d directions) Supported() bool {
 	return len(d.node.peers.Lacking(cluster.FeatureDirections)) == 0
 }
 
-// Keys implements gateway.Directions.
-func (d directions) Keys() ticket.Keys { return d.node.homes.TicketKeys() }
+// Seal implements gateway.Directions.
+func (d directions) Seal(q *invitation.Question, g *gateway.Grant) string {
+	return grants.Seal(d.node.homes.TicketKeys(), q, g)
+}
+
+// Open implements gateway.Directions.
+func (d directions) Open(user invitation.User, device invitation.Device, send *protocol.Call) *gateway.Grant {
+	return grants.Open(d.node.homes.TicketKeys(), user, device, send)
+}
 
 // Timers implements gateway.Directions.
 func (d directions) Timers() invitation.Timers { return d.node.config.Session.WithDefaults().Timers }

@@ -128,8 +128,17 @@ func callMessageIsUTF8(m *clientpb.CallMessage) bool {
 
 func answerIsUTF8(m *clientpb.Answer) bool {
 	return allUTF8(m.GetInvitationId(), m.GetCause(), m.GetMessage()) &&
-		m.GetAddress() == nil && // an address is rare, and is left to the library
+		addressIsUTF8(m.GetAddress()) &&
 		localIsUTF8(m.GetLocal()) && remoteIsUTF8(m.GetRemote())
+}
+
+func addressIsUTF8(m *clientpb.Address) bool {
+	for _, callee := range m.GetCallees() {
+		if !allUTF8(callee.GetUser(), callee.GetKey()) {
+			return false
+		}
+	}
+	return allUTF8(m.GetGroup(), m.GetGrant())
 }
 
 func localIsUTF8(m *clientpb.LocalView) bool {

@@ -32,7 +32,7 @@ func (c *Settings) encodeLate(e *protocol.Event, spent time.Duration) events.Enc
 			Reason: e.Reason.String(), Video: e.Video, Separate: e.Separate, Interrupts: e.Interrupts, Missed: e.Missed,
 			CallerName: e.CallerProfile.Name, CallerPicture: e.CallerProfile.Picture,
 			CalleeName: e.CalleeProfile.Name, CalleePicture: e.CalleeProfile.Picture, Others: e.Others,
-			ReturnReason: string(e.ReturnReason), Tag: e.Tag, Address: e.Address,
+			ReturnReason: string(e.ReturnReason), Tag: e.Tag, Address: string(e.Address),
 		},
 	}
 	d := &m.Data

@@ -229,6 +229,9 @@ func bodies() map[string]body {
 		"outcomes_tagged": {outcomeList(taggedOutcomes), taggedOutcomes, func(m proto.Message) (any, error) {
 			return decodeOutcomeList(m.(*peerpb.Outcomes))
 		}},
+		"outcomes_addressed": {outcomeList(addressedOutcomes), addressedOutcomes, func(m proto.Message) (any, error) {
+			return decodeOutcomeList(m.(*peerpb.Outcomes))
+		}},
 		"outcomes_rung": {outcomeList(rungOutcomes), rungOutcomes, func(m proto.Message) (any, error) {
 			return decodeOutcomeList(m.(*peerpb.Outcomes))
 		}},
