@@ -51,10 +51,10 @@ func (w *world) signIn(user string) *browser {
 		<-time.After(time.Second)
 	}
 	var carrier client.Carrier = b
-	if w.rand.IntN(4) > 0 {
+	if w.Rand.IntN(4) > 0 {
 		b.tunnels = client.NewTunnelClient(b.send)
 		carrier = &client.Tunneled{Open: b.tunnels.Open}
-		w.running.Go(b.keepSocket)
+		w.Running.Go(b.keepSocket)
 	}
 	b.Client = client.New(carrier, client.Options{
 		User: invitation.User(user), Groups: true, OnCall: b.keep,
@@ -64,20 +64,20 @@ func (w *world) signIn(user string) *browser {
 			}
 		},
 	})
-	w.running.Go(func() {
+	w.Running.Go(func() {
 		// Without a deadline Login gives up after 15 s, and a storm with a kill can last for longer.
-		ctx, cancel := context.WithTimeout(w.ctx(), calmTime)
+		ctx, cancel := context.WithTimeout(w.Context(), calmTime)
 		defer cancel()
 		err := b.Login(ctx)
 		if err != nil {
-			w.note("%s cannot log in: %v", b.name, err)
+			w.Note("%s cannot log in: %v", b.name, err)
 		}
 		if errors.Is(err, invitation.EndUnauthorized) { // the sign-out has overtaken the login
 			b.told.Store(true)
 		}
 	})
-	w.running.Go(func() {
-		for w.wait(cookieLifetime / 8) {
+	w.Running.Go(func() {
+		for w.Wait(cookieLifetime / 8) {
 			b.post("/renew")
 		}
 	})
@@ -90,9 +90,9 @@ func (b *browser) keep(c *client.Call) {
 	defer b.mu.Unlock()
 	if !slices.Contains(b.calls, c) { // a join or a crossing call can return a call that the browser has
 		b.calls = append(b.calls, c)
-		b.w.running.Go(func() {
-			if end, err := c.Ended(b.w.ctx()); err == nil && end.Reason != invitation.CallNotAccepted {
-				b.w.note("%s sees the end of %s: %+v", b.name, idOf(c), end)
+		b.w.Running.Go(func() {
+			if end, err := c.Ended(b.w.Context()); err == nil && end.Reason != invitation.CallNotAccepted {
+				b.w.Note("%s sees the end of %s: %+v", b.name, idOf(c), end)
 			}
 		})
 	}
@@ -112,7 +112,7 @@ func (b *browser) header() http.Header {
 
 // post returns the status of a request, or 0 if it has failed.
 func (b *browser) post(path string) int {
-	r, _ := http.NewRequestWithContext(b.w.ctx(), http.MethodPost, "http://chat"+path, http.NoBody)
+	r, _ := http.NewRequestWithContext(b.w.Context(), http.MethodPost, "http://chat"+path, http.NoBody)
 	r.Header = b.header()
 	response, err := (&http.Transport{DialContext: b.w.NetDial, DisableKeepAlives: true}).RoundTrip(r)
 	if err != nil {
@@ -179,9 +179,9 @@ func (b *browser) send(_ context.Context, m string) error {
 }
 
 func (b *browser) keepSocket() {
-	for again := true; again; again = b.w.wait(rand.N(3 * time.Second)) {
+	for again := true; again; again = b.w.Wait(rand.N(3 * time.Second)) {
 		dialer := ws.Dialer{NetDial: b.w.NetDial, Header: ws.HandshakeHeaderHTTP(b.header())}
-		conn, _, _, err := dialer.Dial(b.w.ctx(), "ws://chat/chat")
+		conn, _, _, err := dialer.Dial(b.w.Context(), "ws://chat/chat")
 		if errors.Is(err, ws.StatusError(http.StatusUnauthorized)) {
 			b.told.Store(true)
 			_ = b.Close()
@@ -197,9 +197,9 @@ func (b *browser) keepSocket() {
 // serve carries messages until the socket ends.
 func (b *browser) serve(conn net.Conn) {
 	b.setSocket(conn)
-	ctx, cancel := context.WithCancel(b.w.ctx())
+	ctx, cancel := context.WithCancel(b.w.Context())
 	defer cancel()
-	b.w.running.Go(func() {
+	b.w.Running.Go(func() {
 		defer conn.Close()
 		for {
 			select {

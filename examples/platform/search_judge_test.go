@@ -27,7 +27,7 @@ func idOf(c *client.Call) invitation.ID {
 
 // judge checks the platform's rules in a calm moment.
 func (w *world) judge() {
-	w.note("the judge looks")
+	w.Note("the judge looks")
 	w.judgeSessions()
 	w.judgeEnds()
 	w.judgeTalk()
@@ -40,7 +40,7 @@ func (w *world) judgeSessions() {
 	deadline := time.Now().Add(moveTime)
 	for _, b := range w.browsers {
 		for !b.signedOut && !b.Connected() && time.Now().Before(deadline) {
-			w.wait(time.Second)
+			w.Wait(time.Second)
 		}
 		switch {
 		case b.signedOut && b.Connected():
@@ -57,7 +57,7 @@ func (w *world) judgeSessions() {
 // with a node, and the others then see the end as lost, too.
 func (w *world) judgeEnds() {
 	for _, l := range w.legs(client.CallEnded) {
-		end, _ := l.Ended(w.ctx())
+		end, _ := l.Ended(w.Context())
 		if end.Reason != invitation.CallLost && end.Reason != invitation.CallLoggedOut {
 			continue
 		}
@@ -77,7 +77,7 @@ func (w *world) wantsToTalk(c *client.Call) bool {
 	if c.State() != client.CallEnded {
 		return c.State() == client.CallActive
 	}
-	end, _ := c.Ended(w.ctx())
+	end, _ := c.Ended(w.Context())
 	return end.Reason == invitation.CallLost || end.Reason == invitation.CallLoggedOut
 }
 
@@ -96,10 +96,10 @@ func (w *world) judgeTalk() {
 	for _, l := range active {
 		_ = l.Send(probe) // it fails if the call has just ended
 	}
-	w.wait(moveTime)
+	w.Wait(moveTime)
 	talking := map[invitation.ID]bool{}
 	for _, l := range active {
-		heard := heardIn(w.ctx(), l.Call, probe)
+		heard := heardIn(w.Context(), l.Call, probe)
 		for _, from := range heard {
 			talking[idOf(l.Call)] = true
 			if hasBlocked(string(l.in.User()), string(from)) {
@@ -122,7 +122,7 @@ func (w *world) noteLegs(id invitation.ID) {
 	for _, b := range w.browsers {
 		for _, c := range b.allCalls() {
 			if idOf(c) == id {
-				w.note("%s has %s in the state %v, with %v", b.name, c.ID(), c.State(), c.Members())
+				w.Note("%s has %s in the state %v, with %v", b.name, c.ID(), c.State(), c.Members())
 			}
 		}
 	}
@@ -159,19 +159,19 @@ func (w *world) judgePlaces(talking map[invitation.ID]bool) {
 // judgeIdleBrands ends all calls, and checks that each brand can use all its places, and no more.
 func (w *world) judgeIdleBrands() {
 	for range 2 { // a hang-up can make a transfer return
-		w.note("everybody hangs up")
+		w.Note("everybody hangs up")
 		for _, b := range w.signedIn() {
 			for _, c := range b.allCalls() {
 				c.HangUp("")
 			}
 		}
-		w.wait(40 * time.Second)
+		w.Wait(40 * time.Second)
 	}
 	for _, brand := range brands {
 		calls, places, err := w.fillPlaces(brand)
 		if calls < places && w.mayHaveLostACall() {
-			w.note("the judge waits until the nodes give up a lost call")
-			w.wait(lostCallTime)
+			w.Note("the judge waits until the nodes give up a lost call")
+			w.Wait(lostCallTime)
 			calls, places, err = w.fillPlaces(brand)
 		}
 		if calls != places {
@@ -186,7 +186,7 @@ func (w *world) fillPlaces(brand string) (calls, places int, err error) {
 	b := w.signedIn()[i]
 	_, places = brandOf(string(b.User()))
 	for ; calls <= places; calls++ {
-		ctx, cancel := context.WithTimeout(w.ctx(), 10*time.Second)
+		ctx, cancel := context.WithTimeout(w.Context(), 10*time.Second)
 		err = b.NewLocalInvitation(invitation.User(fmt.Sprint("customer-", calls))).Send(ctx)
 		cancel()
 		if err != nil {
@@ -203,7 +203,7 @@ const lostCallTime = 38 * time.Minute
 // mayHaveLostACall reports whether a browser has signed out during a call at about the time of a kill. If the killed
 // node had the call's last member, no node and no app can end that call.
 func (w *world) mayHaveLostACall() bool {
-	return slices.ContainsFunc(w.kills, func(kill time.Time) bool {
+	return slices.ContainsFunc(w.Kills, func(kill time.Time) bool {
 		return slices.ContainsFunc(w.leftInACall, func(left time.Time) bool { return left.Sub(kill).Abs() <= moveTime })
 	})
 }

@@ -3,15 +3,12 @@
 package main
 
 import (
-	"context"
 	"flag"
 	"fmt"
-	"math/rand/v2"
 	"net/http"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -21,7 +18,6 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
-	"github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -51,19 +47,12 @@ func TestSearch(t *testing.T) {
 
 // world is three processes of the example, and the browsers of its users.
 type world struct {
-	*testnode.Cluster
+	*testnode.Day
 
-	t          *testing.T
-	rand       *rand.Rand
-	ctx        func() context.Context // is done at the end of the test
-	running    sync.WaitGroup
-	stormUntil atomic.Int64
-	browsers   []*browser
-	noting     sync.Mutex // guards steps
-	steps      []string
-	probes     int
-
-	kills       []time.Time
+	t           *testing.T
+	stormUntil  atomic.Int64
+	browsers    []*browser
+	probes      int
 	leftInACall []time.Time // when a browser has signed out during a call
 }
 
@@ -71,11 +60,8 @@ func newWorld(t *testing.T, seed uint64) *world {
 	t.Helper()
 	dir := t.TempDir()
 	db := testdb.Quick(t, filepath.Join(dir, "ringfleet.db"))
-	w := &world{
-		Cluster: testnode.NewCluster(t, link.NetworkOptions{}), t: t, rand: rand.New(rand.NewPCG(seed, 0)), ctx: t.Context,
-	}
+	w := &world{Day: testnode.NewDay(t, seed), t: t}
 	var p *platform
-	w.KeepDefaults = true
 	w.Adjust = func(c *ringfleet.Config) {
 		p = &platform{sessions: sessions{dir: dir, lifetime: cookieLifetime}}
 		cluster := c.Cluster
@@ -91,38 +77,14 @@ func newWorld(t *testing.T, seed uint64) *world {
 		p.node = node
 		return p.handler()
 	}
-	for _, name := range []string{"a", "b", "c"} {
-		w.Start(name)
-	}
+	w.Begin()
 	t.Cleanup(func() {
 		for _, b := range w.browsers {
 			_ = b.Close()
 		}
-		w.running.Wait()
-		if t.Failed() {
-			t.Log("the steps:\n" + strings.Join(w.steps, "\n"))
-		}
 	})
 	return w
 }
-
-// wait returns false if the test ends first.
-func (w *world) wait(d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-w.ctx().Done():
-		return false
-	}
-}
-
-func (w *world) note(format string, args ...any) {
-	w.noting.Lock()
-	defer w.noting.Unlock()
-	w.steps = append(w.steps, time.Now().Format("15:04:05.000 ")+fmt.Sprintf(format, args...))
-}
-
-func pick[T any](w *world, list []T) T { return list[w.rand.IntN(len(list))] }
 
 // calmTime is the time after a round. It has the call grace, after which a member whose hang-up was lost with a node
 // has left, and the time in which devices return and the nodes notice a loss.
@@ -131,15 +93,15 @@ const calmTime = invitation.DefaultCallGrace + 30*time.Second
 func (w *world) play() {
 	for _, brand := range brands {
 		for _, name := range names {
-			for range 1 + w.rand.IntN(2) {
+			for range 1 + w.Rand.IntN(2) {
 				w.signIn(brand + "." + name)
 			}
 		}
 	}
-	w.wait(15 * time.Second)
+	w.Wait(15 * time.Second)
 	for range 6 {
 		w.round()
-		w.wait(calmTime)
+		w.Wait(calmTime)
 		w.judge()
 	}
 	w.judgeIdleBrands()
@@ -147,36 +109,19 @@ func (w *world) play() {
 
 // round plays some seconds of the users' steps, with at most one fault of a process.
 func (w *world) round() {
-	if w.rand.IntN(2) == 0 && *faults {
-		w.note("a storm begins")
+	if w.Rand.IntN(2) == 0 && *faults {
+		w.Note("a storm begins")
 		w.stormUntil.Store(time.Now().Add(15 * time.Second).UnixNano())
 	}
 	const steps = 20
-	faultAt := w.rand.IntN(2 * steps)
+	faultAt := w.Rand.IntN(2 * steps)
 	for step := range steps {
 		if step == faultAt && *faults {
-			w.replaceProcess()
+			w.ReplaceProcess()
 		}
 		w.step()
-		w.wait(pick(w, []time.Duration{0, 20 * time.Millisecond, time.Second, 2 * time.Second}))
+		w.Wait(w.OneOf([]time.Duration{0, 20 * time.Millisecond, time.Second, 2 * time.Second}))
 	}
-}
-
-func (w *world) replaceProcess() {
-	name := pick(w, w.Nodes()).Name()
-	if w.rand.IntN(2) == 0 {
-		w.kill(name)
-	} else {
-		w.note("%s stops", name)
-		w.Stop(name)
-	}
-	w.Launch(name)
-}
-
-func (w *world) kill(name string) {
-	w.note("%s is killed", name)
-	w.kills = append(w.kills, time.Now())
-	w.Kill(name)
 }
 
 func (w *world) signedIn() []*browser {
@@ -204,11 +149,11 @@ func (w *world) legs(state client.CallState) (found []leg) {
 // somebodyFor returns another user, usually of the same brand, and often one with an entry in the block list.
 func (w *world) somebodyFor(b *browser) invitation.User {
 	brand, _, _ := strings.Cut(b.name, ".")
-	if w.rand.IntN(8) == 0 {
-		brand = pick(w, brands)
+	if w.Rand.IntN(8) == 0 {
+		brand = w.OneOf(brands)
 	}
 	for {
-		user := invitation.User(brand + "." + pick(w, pick(w, [][]string{names, names, names[:2]})))
+		user := invitation.User(brand + "." + w.OneOf(w.OneOf([][]string{names, names, names[:2]})))
 		if user != b.User() {
 			return user
 		}
@@ -216,30 +161,30 @@ func (w *world) somebodyFor(b *browser) invitation.User {
 }
 
 func (w *world) step() {
-	b, active := pick(w, w.signedIn()), w.legs(client.CallActive)
+	b, active := w.OneOf(w.signedIn()), w.legs(client.CallActive)
 	ringing := slices.DeleteFunc(w.legs(client.CallRinging), func(l leg) bool { return l.Side() == invitation.Caller })
-	switch n := w.rand.IntN(100); {
+	switch n := w.Rand.IntN(100); {
 	case n < 30 && len(ringing) > 0:
-		l := pick(w, ringing)
-		w.note("%s accepts %s", l.in.name, l.ID())
-		w.running.Go(func() { _ = l.Accept(w.ctx(), "") })
+		l := w.OneOf(ringing)
+		w.Note("%s accepts %s", l.in.name, l.ID())
+		w.Running.Go(func() { _ = l.Accept(w.Context(), "") })
 	case n >= 30 && n < 65 && len(active) > 0:
-		w.stepInCall(pick(w, active))
+		w.stepInCall(w.OneOf(active))
 	case n < 86:
 		w.call(b)
 	case n < 88:
 		for range 10 {
-			w.call(pick(w, w.signedIn()))
+			w.call(w.OneOf(w.signedIn()))
 		}
 	case n < 91:
-		w.note("%s joins what it can", b.name)
-		w.running.Go(func() {
-			if calls, _ := b.OngoingCalls(w.ctx()); len(calls) > 0 && calls[0].Roster != nil && calls[0].Roster.Open {
-				b.keepUnless(b.Join(w.ctx(), calls[0].ID))
+		w.Note("%s joins what it can", b.name)
+		w.Running.Go(func() {
+			if calls, _ := b.OngoingCalls(w.Context()); len(calls) > 0 && calls[0].Roster != nil && calls[0].Roster.Open {
+				b.keepUnless(b.Join(w.Context(), calls[0].ID))
 			}
 		})
 	case n < 97:
-		w.note("the socket of %s breaks", b.name)
+		w.Note("the socket of %s breaks", b.name)
 		b.breakSocket()
 	default:
 		w.signOut(b)
@@ -257,44 +202,44 @@ func (w *world) call(b *browser) {
 	first := users[0]
 	slices.Sort(users)
 	users = slices.Compact(users)
-	switch w.rand.IntN(4) {
+	switch w.Rand.IntN(4) {
 	case 0:
-		w.note("%s calls the team %v", b.name, users)
-		w.running.Go(func() { b.keepUnless(b.CallTeam(w.ctx(), users, client.CallOptions{})) })
+		w.Note("%s calls the team %v", b.name, users)
+		w.Running.Go(func() { b.keepUnless(b.CallTeam(w.Context(), users, client.CallOptions{})) })
 	case 1:
-		w.note("%s opens a call with %v", b.name, users)
-		w.running.Go(func() { b.keepUnless(b.CallOpen(w.ctx(), users, client.CallOptions{})) })
+		w.Note("%s opens a call with %v", b.name, users)
+		w.Running.Go(func() { b.keepUnless(b.CallOpen(w.Context(), users, client.CallOptions{})) })
 	default:
-		w.note("%s calls %s", b.name, first)
-		w.running.Go(func() { b.keepUnless(b.Call(w.ctx(), first, client.CallOptions{})) })
+		w.Note("%s calls %s", b.name, first)
+		w.Running.Go(func() { b.keepUnless(b.Call(w.Context(), first, client.CallOptions{})) })
 	}
 }
 
 func (w *world) stepInCall(l leg) {
-	user, note := w.somebodyFor(l.in), []string{"a note", ""}[w.rand.IntN(2)]
-	switch w.rand.IntN(3) {
+	user, note := w.somebodyFor(l.in), []string{"a note", ""}[w.Rand.IntN(2)]
+	switch w.Rand.IntN(3) {
 	case 0:
-		w.note("%s adds %s to %s", l.in.name, user, l.ID())
-		w.running.Go(func() { _, _ = l.Add(w.ctx(), user, client.CallOptions{}) })
+		w.Note("%s adds %s to %s", l.in.name, user, l.ID())
+		w.Running.Go(func() { _, _ = l.Add(w.Context(), user, client.CallOptions{}) })
 	case 1:
-		w.note("%s transfers %s to %s", l.in.name, l.ID(), user)
-		w.running.Go(func() {
-			err := l.Transfer(w.ctx(), user, client.CallOptions{Content: note})
-			w.note("the transfer of %s by %s: %v", l.ID(), l.in.name, err)
+		w.Note("%s transfers %s to %s", l.in.name, l.ID(), user)
+		w.Running.Go(func() {
+			err := l.Transfer(w.Context(), user, client.CallOptions{Content: note})
+			w.Note("the transfer of %s by %s: %v", l.ID(), l.in.name, err)
 		})
 	default:
-		w.note("%s hangs up %s", l.in.name, l.ID())
+		w.Note("%s hangs up %s", l.in.name, l.ID())
 		l.HangUp("")
 	}
 }
 
 func (w *world) signOut(b *browser) {
-	w.note("%s signs out", b.name)
+	w.Note("%s signs out", b.name)
 	b.signedOut = true
 	if slices.ContainsFunc(b.allCalls(), func(c *client.Call) bool { return c.State() == client.CallActive }) {
 		w.leftInACall = append(w.leftInACall, time.Now())
 	}
-	for status := 0; status != http.StatusOK && status != http.StatusUnauthorized; w.wait(time.Second) {
+	for status := 0; status != http.StatusOK && status != http.StatusUnauthorized; w.Wait(time.Second) {
 		status = b.post("/logout")
 	}
 	w.signIn(string(b.User()))
@@ -308,17 +253,17 @@ func TestAnAppThatIsSignedOutDuringACallLearnsItOnItsNextConnection(t *testing.T
 		for cy.tunnels != nil {
 			cy = w.signIn("acme.cy")
 		}
-		w.wait(15 * time.Second)
-		ann.keepUnless(ann.Call(w.ctx(), cy.User(), client.CallOptions{}))
-		w.wait(time.Second)
-		if err := cy.allCalls()[0].Accept(w.ctx(), ""); err != nil {
+		w.Wait(15 * time.Second)
+		ann.keepUnless(ann.Call(w.Context(), cy.User(), client.CallOptions{}))
+		w.Wait(time.Second)
+		if err := cy.allCalls()[0].Accept(w.Context(), ""); err != nil {
 			t.Fatal(err)
 		}
-		w.wait(time.Second)
+		w.Wait(time.Second)
 
 		cy.breakSocket()
 		w.signOut(cy)
-		w.wait(5 * time.Second)
+		w.Wait(5 * time.Second)
 		if state := cy.allCalls()[0].State(); !cy.told.Load() || state != client.CallEnded {
 			t.Errorf("cy's app knows of the sign-out: %t, and its call is %v", cy.told.Load(), state)
 		}
@@ -331,23 +276,23 @@ func TestABrandGetsItsPlaceBackIfTheLastMemberSignsOutAfterAKill(t *testing.T) {
 		w := newWorld(t, 1)
 		ann, cy := w.signIn("acme.ann"), w.signIn("acme.cy")
 		w.signIn("zeta.ann")
-		w.wait(15 * time.Second)
-		ann.keepUnless(ann.Call(w.ctx(), cy.User(), client.CallOptions{}))
-		w.wait(time.Second)
-		if err := cy.allCalls()[0].Accept(w.ctx(), ""); err != nil {
+		w.Wait(15 * time.Second)
+		ann.keepUnless(ann.Call(w.Context(), cy.User(), client.CallOptions{}))
+		w.Wait(time.Second)
+		if err := cy.allCalls()[0].Accept(w.Context(), ""); err != nil {
 			t.Fatal(err)
 		}
-		w.wait(10 * time.Second)
-		if err := ann.allCalls()[0].Transfer(w.ctx(), "acme.eve", client.CallOptions{}); err != nil {
+		w.Wait(10 * time.Second)
+		if err := ann.allCalls()[0].Transfer(w.Context(), "acme.eve", client.CallOptions{}); err != nil {
 			t.Fatal(err)
 		}
-		w.wait(30 * time.Second)
+		w.Wait(30 * time.Second)
 
 		name := w.nodeOf(cy)
-		w.kill(name)
+		w.Crash(name)
 		w.Launch(name)
 		w.signOut(cy)
-		w.wait(calmTime)
+		w.Wait(calmTime)
 		w.judgeIdleBrands()
 	})
 }
@@ -355,7 +300,7 @@ func TestABrandGetsItsPlaceBackIfTheLastMemberSignsOutAfterAKill(t *testing.T) {
 // nodeOf returns the name of the node to which a browser is connected.
 func (w *world) nodeOf(b *browser) string {
 	request := connect.NewRequest(&apipb.GetUserRequest{User: string(b.User())})
-	response, err := w.Nodes()[0].API().GetUser(w.ctx(), request)
+	response, err := w.Nodes()[0].API().GetUser(w.Context(), request)
 	if err != nil {
 		w.t.Fatal(err)
 	}

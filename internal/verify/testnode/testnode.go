@@ -3,7 +3,8 @@
 // instead of returning an error.
 //
 // [Start] starts one node. [Cluster] starts, stops, kills and cuts several nodes, and is their load balancer.
-// [Bounded] is a cluster whose nodes handle a bounded number of messages a second.
+// [Bounded] is a cluster whose nodes handle a bounded number of messages a second. [Day] is a cluster on which
+// a search plays random steps.
 //
 // Tests that need real processes use package fleet.
 package testnode
