@@ -324,6 +324,10 @@ deliveries: ## Deliver events to a receiver with faults in 500 random plans (min
 platform-search: ## Play 300 random days of the example platform (minutes); PLATFORMFLAGS='-search.from N -search.count 1'
 	go test -count=1 -timeout 1h ./examples/platform -run '^TestSearch$$' -search.faults -search.count 300 $(PLATFORMFLAGS)
 
+.PHONY: rides-search
+rides-search: ## Play 300 random days of the example of rides (minutes); RIDESFLAGS='-search.from N -search.count 1'
+	go test -count=1 -timeout 1h ./examples/rides -run '^TestSearch$$' -search.faults -search.count 300 $(RIDESFLAGS)
+
 # GOGC=200 is the default of the node's command.
 .PHONY: million
 million: ## Hold a million calls for ten minutes, then add and kill a node (22 GB; CROWD sets the calls)
@@ -520,7 +524,7 @@ ci: ## Run everything that CI runs
 NIGHTLY := test platforms install-check deploy-test js-load bench-smoke race explore-smoke sim stories fuzz cluster-test compat \
 	network-test rolling-test k8s-test helm-upgrades overload-smoke overload largest hold chaos-broken chaos swift-sanitize js-install \
 	dist-test js-firefox js-random js-long-call livekit-test media-test server-test swift kotlin conformance-mixed \
-	conformance-attach zones moves deliveries platform-search js-sound js-hidden-tab screen-search \
+	conformance-attach zones moves deliveries platform-search rides-search js-sound js-hidden-tab screen-search \
 	crowd-changes crowd-overload crowd-loss million million-history million-ringing million-rollout crowd-upgrade
 
 .PHONY: nightly

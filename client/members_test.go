@@ -2,6 +2,7 @@ package client_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -138,6 +139,28 @@ func TestAHangUpCancelsTheAdds(t *testing.T) {
 		x.answered(invitation.Canceled, carol.rings())
 		x.ended(b, client.CallEnd{Reason: invitation.CallHungUp, By: client.ByPeer})
 		x.cannotAdd(a, "carol", invitation.NoSuchCall)
+	})
+}
+
+// A program that runs a queue stops the agent's ring when the caller leaves.
+func TestADoneContextCancelsAnAdd(t *testing.T) {
+	callTest(t, func(x *exchange) {
+		agent := x.member("agent")
+		caller, queue := x.connect(x.member("alice"), x.member("queue"))
+		waits, stop := context.WithCancel(x.soon())
+		defer stop()
+		queue.OnMembers(func(members []invitation.Member) {
+			for _, m := range members {
+				if m.User == "alice" && m.State == invitation.MemberLeft {
+					stop()
+				}
+			}
+		})
+		time.AfterFunc(time.Second, func() { caller.HangUp("") })
+		if _, err := queue.Add(waits, "agent", client.CallOptions{}); !errors.Is(err, context.Canceled) {
+			x.Fatalf("the add has returned %v", err)
+		}
+		x.answered(invitation.Canceled, agent.rings())
 	})
 }
 

@@ -101,6 +101,14 @@ func TestEmbeddingProgram(t *testing.T) {
 	}
 }
 
+// TestRidesGlue: the manual shows all the code for calls that the tests of examples/rides run.
+func TestRidesGlue(t *testing.T) {
+	_, code, _ := strings.Cut(read(t, "examples/rides/calls.go"), "\n)\n\n") // after the imports
+	if !strings.Contains(read(t, "docs/backends/orders.md"), "```go\n"+code+"```") {
+		t.Error("docs/backends/orders.md does not show examples/rides/calls.go as it is")
+	}
+}
+
 var (
 	namedPath = regexp.MustCompile(
 		"(?m)(?:^|[ `])(?:\\./)?((?:actors|client|cluster|cmd|deploy|docs|events|examples|gateway|internal|invitation|" +
