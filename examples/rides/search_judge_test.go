@@ -25,9 +25,8 @@ const (
 const (
 	// endTime is how long a phone may show a call after its cancellation has returned. The network has no delay.
 	endTime = 100 * time.Millisecond
-	// reconnectTime is how long a broken socket can delay that, and replaceTime is the same for a replaced process.
-	reconnectTime = 10 * time.Second
-	replaceTime   = 10 * time.Second
+	// faultTime is how long a broken socket or a replaced process can delay that. It is the SDK's longest backoff.
+	faultTime = 10 * time.Second
 )
 
 // A leg is a call in one phone.
@@ -36,6 +35,15 @@ type leg struct {
 	user                   invitation.User
 	began, answered, ended time.Time
 	end                    client.CallEnd
+	outcome                invitation.Outcome
+}
+
+// isEndedByBackEnd reports whether the end looks like EndCalls. A caller's own hang-up of a ring looks the same.
+func (l *leg) isEndedByBackEnd() bool {
+	if l.end.Reason == invitation.CallHungUp {
+		return l.end.By == client.ByServer
+	}
+	return l.call.Side() == invitation.Caller && l.outcome == invitation.Canceled
 }
 
 // A fault disturbs the phone of one user, or all phones if user is "".
@@ -52,6 +60,7 @@ type records struct {
 	orders         map[string][]string
 	legs           map[string][]*leg
 	stopped        map[string]time.Time // the calls that have failed with ENDED_BY_BACK_END
+	hungUp         map[string]bool
 	billedCalls    map[string]string    // by the id of the bill
 	cancelBegan    map[string]time.Time // by trip
 	cancelReturned map[string]time.Time
@@ -61,7 +70,8 @@ type records struct {
 func newRecords() records {
 	return records{
 		orders: map[string][]string{}, legs: map[string][]*leg{}, stopped: map[string]time.Time{},
-		billedCalls: map[string]string{}, cancelBegan: map[string]time.Time{}, cancelReturned: map[string]time.Time{},
+		hungUp: map[string]bool{}, billedCalls: map[string]string{},
+		cancelBegan: map[string]time.Time{}, cancelReturned: map[string]time.Time{},
 	}
 }
 
@@ -102,11 +112,17 @@ func (r *records) addLeg(user invitation.User, c *client.Call) (added *leg) {
 	return added
 }
 
-func (r *records) addFault(user invitation.User, from time.Time) {
-	f := fault{user: user, from: from, until: time.Now().Add(reconnectTime)}
-	if user == "" {
-		f.until = time.Now().Add(replaceTime)
+// hangUp ends all calls of a phone.
+func (r *records) hangUp(p *phone) {
+	for _, c := range p.Calls() {
+		channel := c.ChannelID()
+		r.record(func() { r.hungUp[channel] = true })
+		c.HangUp("")
 	}
+}
+
+func (r *records) addFault(user invitation.User, from time.Time) {
+	f := fault{user: user, from: from, until: time.Now().Add(faultTime)}
 	r.record(func() { r.faults = append(r.faults, f) })
 }
 
@@ -149,12 +165,23 @@ func (w *world) judge(t *testing.T, seen map[string]int) {
 	for channel, legs := range w.legs {
 		for _, l := range legs {
 			w.judgeEnd(t, channel, l, seen)
-			if l.end.By == client.ByServer && l.end.Reason == invitation.CallHungUp {
+			if l.isEndedByBackEnd() && !w.hungUp[channel] && !w.gaveWay(l) {
 				w.judgeCause(t, channel, l.ended)
 			}
 		}
 	}
 	w.judgeBills(t, seen)
+}
+
+// gaveWay reports whether a ring has ended because another call of the same phone was answered.
+func (w *world) gaveWay(ring *leg) bool {
+	isAnswered := func(l *leg) bool { return l.user == ring.user && l.answered.Sub(ring.ended).Abs() <= endTime }
+	for _, legs := range w.legs {
+		if ring.answered.IsZero() && slices.ContainsFunc(legs, isAnswered) {
+			return true
+		}
+	}
+	return false
 }
 
 // judgeCause checks that the back end has ended only a call of a canceled trip.
@@ -183,6 +210,10 @@ func (w *world) judgeEnd(t *testing.T, channel string, l *leg, seen map[string]i
 		return
 	}
 	calm := w.calmAfter(canceled, l.user)
+	// A call that was being decided rings if the node that has the cancellation is silent by the time of the answer.
+	if mended := w.calmAfter(l.began, ""); mended.After(l.began) && mended.After(calm) {
+		calm = mended
+	}
 	switch {
 	case l.began.After(calm):
 		t.Errorf("ring: %s of %v begins for %s %v after the cancellation",

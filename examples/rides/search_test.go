@@ -170,13 +170,14 @@ func (w *world) watch(user invitation.User, c *client.Call) {
 	}
 	w.Note("%s: %s has the call %s", c.ChannelID(), user, c.ID())
 	w.Running.Go(func() {
-		if answer, err := c.Answered(w.Context()); err == nil && answer.Accepted() {
+		answer, _ := c.Answered(w.Context()) // it fails only at the end of the test
+		if answer.Accepted() {
 			w.Note("%s: %s talks", c.ChannelID(), user)
 			w.record(func() { l.answered = time.Now() })
 		}
 		if end, err := c.Ended(w.Context()); err == nil {
-			w.Note("%s: %s sees the end: %+v", c.ChannelID(), user, end)
-			w.record(func() { l.ended, l.end = time.Now(), end })
+			w.Note("%s: %s sees the end: %v, %+v", c.ChannelID(), user, answer.Outcome, end)
+			w.record(func() { l.ended, l.outcome, l.end = time.Now(), answer.Outcome, end })
 		}
 	})
 }
@@ -200,15 +201,9 @@ func (w *world) play() {
 	w.Wait(calmTime)
 	w.Note("everybody hangs up")
 	for _, p := range w.phones {
-		p.hangUp()
+		w.hangUp(p)
 	}
 	w.Wait(calmTime)
-}
-
-func (p *phone) hangUp() {
-	for _, c := range p.Calls() {
-		c.HangUp("")
-	}
 }
 
 func (w *world) step() {
@@ -242,7 +237,7 @@ func (w *world) step() {
 		w.db.end(t.id)
 	case n < 90:
 		w.Note("%s hangs up", p.User())
-		p.hangUp()
+		w.hangUp(p)
 	default:
 		w.Note("the socket of %s breaks", p.User())
 		w.addFault(p.User(), time.Now())
