@@ -21,7 +21,12 @@ func (l *LocalInvitation) noteAddress(a *protocol.Address, awaited bool) {
 }
 
 // followAddress calls the team of an address. It returns the error of the rejected invitation if there is no such team.
-func (call *Call) followAddress(ctx context.Context, dialed *LocalInvitation, options CallOptions, rejection error) error {
+func (call *Call) followAddress(
+	ctx context.Context,
+	dialed *LocalInvitation,
+	options CallOptions,
+	rejection error,
+) error {
 	c := call.c
 	c.mu.Lock()
 	first := call.main
@@ -63,5 +68,7 @@ func (call *Call) addressAsMember() []invitation.Member {
 	if call.decider != nil {
 		return nil
 	}
-	return []invitation.Member{{User: call.address, Profile: call.main.inv.peerProfile.OrZero(), State: invitation.MemberRinging}}
+	return []invitation.Member{
+		{User: call.address, Profile: call.main.inv.peerProfile.OrZero(), State: invitation.MemberRinging},
+	}
 }

@@ -168,11 +168,19 @@ func TestAnAddressRingsItsUsers(t *testing.T) {
 		foe := d.app("foe", "phone")
 		out := d.dial("support")
 		d.must(out.Send("my bag"))
-		d.same("the screen", fmt.Sprint(out.Peer(), out.PeerProfile(), out.State(), len(out.Members())), "support{ } ringing 1")
+		d.same(
+			"the screen",
+			fmt.Sprint(out.Peer(), out.PeerProfile(), out.State(), len(out.Members())),
+			"support{ } ringing 1",
+		)
 		d.same("a double click", d.dial("support"), out)
 		d.same("the questions", fmt.Sprint(d.questions()), "[call support meet ann meet ben meet foe]")
 		atAnn, atBen := d.ringing(d.ann), d.accept(d.ben)
-		d.same("the screen after the answer", fmt.Sprint(out.Peer(), out.PeerProfile()), fmt.Sprint("ben", realProfile("ben")))
+		d.same(
+			"the screen after the answer",
+			fmt.Sprint(out.Peer(), out.PeerProfile()),
+			fmt.Sprint("ben", realProfile("ben")),
+		)
 		d.same("ann's call", atAnn.State(), client.CallEnded)
 		d.same("the rings of the blocked user", len(foe.rings), 0)
 		text, err := atBen.Receive(d.t.Context())
@@ -203,7 +211,13 @@ func TestAnAddressRingsItsUsers(t *testing.T) {
 		d.dial("ann").HangUp("")
 		d.same("the rings", fmt.Sprint(len(d.ann.rings), len(d.ben.rings)), "0 1")
 		d.same("the caller's log", fmt.Sprint(d.callLog(d.rider)), "[ann  false]")
-		must(d.t, d.Nodes()[0], "HistoryService/EraseUser", &apipb.EraseUserRequest{User: "ann"}, new(apipb.EraseUserResponse))
+		must(
+			d.t,
+			d.Nodes()[0],
+			"HistoryService/EraseUser",
+			&apipb.EraseUserRequest{User: "ann"},
+			new(apipb.EraseUserResponse),
+		)
 		d.same("the log after the erasure", fmt.Sprint(d.callLog(d.rider)), "[ben  false]")
 	})
 	runDirected(t, "all are busy or offline", nil, func(d *directed) {
@@ -299,7 +313,12 @@ func (d *directed) grant() *protocol.Address {
 	return answer.Address
 }
 
-func (d *directed) useGrant(e *extension, a *protocol.Address, callee invitation.User, change func(*client.GroupInvitation)) error {
+func (d *directed) useGrant(
+	e *extension,
+	a *protocol.Address,
+	callee invitation.User,
+	change func(*client.GroupInvitation),
+) error {
 	g := e.NewGroupInvitation(callee)
 	d.must(errors.Join(g.SetKey(a.Group), inspect.SetGrant(g, a.Grant)))
 	if change != nil {
@@ -439,8 +458,16 @@ func TestNamesForOneCall(t *testing.T) {
 			d.expectRelay(true, third)
 			d.must(third.Accept(d.t.Context(), ""))
 			d.wait(5 * time.Second)
-			d.same("what the rider sees", fmt.Sprint(profileOf(out, "ann"), profileOf(out, "ben")), fmt.Sprint(asDriver, asHelper))
-			d.same("what the third sees", fmt.Sprint(profileOf(third, "rider"), profileOf(third, "ann")), fmt.Sprint(asRider, asDriver))
+			d.same(
+				"what the rider sees",
+				fmt.Sprint(profileOf(out, "ann"), profileOf(out, "ben")),
+				fmt.Sprint(asDriver, asHelper),
+			)
+			d.same(
+				"what the third sees",
+				fmt.Sprint(profileOf(third, "rider"), profileOf(third, "ann")),
+				fmt.Sprint(asRider, asDriver),
+			)
 			d.expectRelay(true, out, moved, third)
 		})
 	}

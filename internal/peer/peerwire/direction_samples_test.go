@@ -13,9 +13,16 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-var addressedOutcomes = []outcomes.Outcome{{
-	ID: sampleID, Side: invitation.Caller, Caller: "alice", Callee: "bob", Outcome: invitation.Canceled, Address: "support",
-}}
+var addressedOutcomes = []outcomes.Outcome{
+	{
+		ID:      sampleID,
+		Side:    invitation.Caller,
+		Caller:  "alice",
+		Callee:  "bob",
+		Outcome: invitation.Canceled,
+		Address: "support",
+	},
+}
 
 var sampleDirection = protocol.Direction{
 	Address: "support", RelayOnly: true, Wakeable: true,
@@ -31,13 +38,16 @@ func init() {
 		Sync: &facts.Sync{ID: sampleID, Side: invitation.Callee, Facts: facts.Facts{Invite: &terms}},
 	}}
 	details := &call.Details{Profile: sampleDirection.Caller, Named: true, RelayOnly: true}
-	samples["call_sync_directed"] = sample{peerwire.KindCall, &call.Envelope{From: aliceHome, To: bobHome, Sync: &call.Sync{
-		ID: sampleID, Side: invitation.Callee, Own: call.Seat{Occupant: call.Occupant{LegID: 7, Details: details}},
-		Group: &call.GroupSync{Group: ticket.Group{
-			Charter: ticket.Charter{ID: sampleID, Caller: "alice", RelayOnly: true},
-			Members: []ticket.Member{{User: "bob"}},
+	samples["call_sync_directed"] = sample{
+		peerwire.KindCall,
+		&call.Envelope{From: aliceHome, To: bobHome, Sync: &call.Sync{
+			ID: sampleID, Side: invitation.Callee, Own: call.Seat{Occupant: call.Occupant{LegID: 7, Details: details}},
+			Group: &call.GroupSync{Group: ticket.Group{
+				Charter: ticket.Charter{ID: sampleID, Caller: "alice", RelayOnly: true},
+				Members: []ticket.Member{{User: "bob"}},
+			}},
 		}},
-	}}}
+	}
 	eventSamples["addressed"] = &protocol.Undelivered{Event: protocol.Event{
 		Kind: invitation.EventEnded, ID: sampleID, Caller: "alice", Address: "support",
 	}}
@@ -49,7 +59,10 @@ func TestADecisionKeepsItsDirection(t *testing.T) {
 		CallerProfile: sampleDirection.Caller, CalleeProfile: sampleDirection.Callee,
 		Places: invitation.Places{Key: "brand", Max: 2},
 	}
-	if got, err := peerwire.DecodeDecision(peerwire.EncodeDecision(want, nil)); err != nil || !reflect.DeepEqual(got, want) {
+	if got, err := peerwire.DecodeDecision(
+		peerwire.EncodeDecision(want, nil),
+	); err != nil ||
+		!reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v", got, err)
 	}
 }

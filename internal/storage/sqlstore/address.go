@@ -20,6 +20,11 @@ var hasStandIn = fmt.Sprintf(`CASE WHEN address <> '' AND outcome <> %[1]d THEN 
 
 // eraseAddress removes a user from the records of the calls that were forwarded from that user to others.
 func eraseAddress(ctx context.Context, tx *sql.Tx, user invitation.User) error {
-	_, err := affected(ctx, tx, `UPDATE ringfleet_history SET address = '' WHERE address <> '' AND address = $1`, string(user))
+	_, err := affected(
+		ctx,
+		tx,
+		`UPDATE ringfleet_history SET address = '' WHERE address <> '' AND address = $1`,
+		string(user),
+	)
 	return err
 }
