@@ -30,7 +30,16 @@ func (call *Call) ICEConfiguration(ctx context.Context) (invitation.ICEConfigura
 func (call *Call) awaitRelayOnly(ctx context.Context) (bool, error) {
 	call.c.mu.Lock()
 	defer call.c.unlockAndFlush()
-	described := func(b *branch) bool { return !b.id().IsZero() && !b.inv.expected() }
-	err := call.wait(ctx, func() bool { return call.ended || slices.ContainsFunc(call.branches, described) })
+	err := call.wait(ctx, call.isDescribed)
 	return slices.ContainsFunc(call.branches, func(b *branch) bool { return b.inv.relayOnly }), err
+}
+
+// isDescribed reports whether it is known if the call must use the relay. The back end decides that for each member of
+// a team.
+func (call *Call) isDescribed() bool {
+	awaitsView := func(b *branch) bool {
+		hasView := !b.id().IsZero() && !b.inv.expected()
+		return !hasView && b.inv.list == &call.c.live
+	}
+	return call.ended || call.decider != nil || !slices.ContainsFunc(call.branches, awaitsView)
 }

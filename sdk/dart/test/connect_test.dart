@@ -135,6 +135,18 @@ void connectTests() {
     expect(bob.node.sent('queryIce').length, 0);
   });
 
+  for (final ice in [false, true]) {
+    _test('ice: the demand for the relay comes first, ${ice ? 'with' : 'without'} servers', ice: ice, (bob) async {
+      await bob.node.remote('INVITATION_RECEIVED', {'relayOnly': true});
+      bob.start();
+      await bob.accept();
+      if (ice) await bob.grant('secret');
+      await bob.signal('offer', {'sdp': 'first'});
+      await bob.signal('offer', {'sdp': 'second'});
+      expect(bob.log, ['relayOnly=true', if (ice) 'secret', 'answer first', 'answer second']);
+    });
+  }
+
   _test('ice: the servers are kept for half of their lifetime since the request', ice: true, (bob) async {
     final both = (bob.call.iceConfiguration(), bob.call.iceConfiguration()).wait;
     await bob.wait(1);

@@ -270,6 +270,36 @@ void _callerTests() {
     expect(users, ['carol']);
   });
 
+  _test('an address says when its team is offline, and connectMembers waits for its user', (bob) async {
+    final users = <String>[];
+    connectMembers(bob.call = bob.client.call('support'), openEarly: true, (user, _) {
+      users.add(user);
+      return FakeConnection();
+    });
+    Future<void> answer(Fields fields) async {
+      await bob.node.clock.advance();
+      await bob.node.say('answer', {'requestId': bob.node.sent('send').last['requestId'], ...fields});
+    }
+
+    const carol = {'user': 'carol', 'key': 'k'};
+    await answer({
+      'error': 'ERROR_FORBIDDEN',
+      'address': {
+        'group': 'g',
+        'callees': [carol],
+      },
+    });
+    await answer({'invitationId': invitationId});
+    expect((bob.call.address, bob.call.calleeOffline), ('support', false));
+    await bob.local('SENT_TO_REMOTE', {'calleeOffline': true});
+    expect(bob.call.calleeOffline, true);
+    await bob.local('RECEIVED_BY_REMOTE', {});
+    await bob.view([2]);
+    await bob.confirm(2);
+    await bob.answered();
+    expect(users, ['carol']);
+  });
+
   _test('a callee that answers without accepting gets no candidate', (bob) async {
     await bob.offerTo([1]);
     for (final kind in ['answer', 'candidate', 'turn', 'offer']) {

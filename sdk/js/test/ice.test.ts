@@ -13,14 +13,21 @@ afterEach(() => mock.reset());
 const servers = [{ urls: ["turn:turn.test"], username: "1:a", credential: "c" }];
 
 /** Connects a call whose other side has made an offer. */
-async function offered(ice: boolean, configuration: RTCConfiguration = {}) {
+async function offered(ice: boolean, configuration: RTCConfiguration = {}, { relayOnly = false, native = false } = {}) {
   const w = world({ joinable: true });
   const socket = await w.login({ ...lasting, ice });
-  const call = await takeOver(w);
+  const call = await takeOver(w, { relayOnly });
   const connection = Object.assign(new Connection(), {
-    getConfiguration: () => configuration,
+    getConfiguration: native ? undefined : () => configuration,
     setConfiguration: (next: RTCConfiguration) => void (configuration = next),
   });
+  /** The configuration at each local description, with which the gathering of candidates begins. */
+  const gathered: RTCConfiguration[] = [];
+  const describe = connection.setLocalDescription;
+  connection.setLocalDescription = () => {
+    gathered.push(configuration);
+    return describe();
+  };
   connect(call, connection);
   await socket.say({ callMessage: { invitationId: call.id, peerLegId: 7, seq: 1, text: '{"webrtc":"offer"}' } });
   await pass(100);
@@ -31,18 +38,32 @@ async function offered(ice: boolean, configuration: RTCConfiguration = {}) {
     await pass(100);
     return queries.length > 0;
   };
-  return { call, connection, answer };
+  return { call, connection, answer, gathered };
 }
 
 test("no description is made before the node has said whether direct paths are allowed", async () => {
-  const { connection, answer } = await offered(true, { bundlePolicy: "max-bundle" });
+  const { connection, answer, gathered } = await offered(true, { bundlePolicy: "max-bundle" });
   await answer({ error: "INVITATION_API_CALL_ERROR_INVALID_ARGUMENT" });
   await pass(1_000);
   assert.equal(connection.localDescription, undefined);
   await answer();
   const wanted = { bundlePolicy: "max-bundle", iceServers: servers, iceTransportPolicy: "relay" };
-  assert.deepEqual([!!connection.localDescription, connection.getConfiguration()], [true, wanted]);
+  assert.deepEqual(gathered, [wanted]);
 });
+
+const own = { iceServers: [{ urls: ["turn:app.test"] }] };
+const relay = { iceTransportPolicy: "relay" };
+for (const [name, ice, configuration, native, wanted] of [
+  ["the node's servers", true, {}, false, { iceServers: servers, ...relay }],
+  ["no servers", false, {}, false, { iceServers: [], ...relay }],
+  ["the app's own servers", true, own, false, { ...own, ...relay }],
+  ["react-native-webrtc, which cannot keep the app's servers", true, own, true, { iceServers: servers, ...relay }],
+] as const)
+  test(`a call that must use the relay gathers only relayed candidates with ${name}`, async () => {
+    const { answer, gathered } = await offered(ice, configuration, { relayOnly: true, native });
+    await answer({ servers, ttlMs: 60_000 });
+    assert.deepEqual(gathered, [wanted]);
+  });
 
 test("a credential is kept for half of its lifetime, including sleep", async () => {
   const { call, answer } = await offered(true);

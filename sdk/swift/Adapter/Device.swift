@@ -94,6 +94,7 @@ final class Device {
         case "returned":
             let returned = try find(ref, in: calls).returned
             return ["from": returned?.from, "reason": returned?.reason]
+        case "iceConfiguration": return ["relayOnly": try await find(ref, in: calls).iceConfiguration().relayOnly]
         case "cancelAdd": try find(ref, in: calls).cancelAdd(command["callee"])
         case "send" where !command["user"].isEmpty:
             return ["delivered": try await find(ref, in: calls).send(command["text"], to: command["user"]).isDelivered]

@@ -14,7 +14,10 @@ private final class RecordingConnection: PeerConnection {
 
     var events: AsyncStream<PeerConnectionEvent> { channel.stream }
 
-    func setIceConfiguration(_ ice: IceConfiguration) { log += ice.servers.compactMap(\.credential) }
+    func setIceConfiguration(_ ice: IceConfiguration) {
+        log += ice.servers.isEmpty ? ["relayOnly=\(ice.relayOnly)"] : ice.servers.compactMap(\.credential)
+    }
+
     func setAnswer(_ answer: String) { log.append(answer) }
     func add(_ candidate: IceCandidate) throws { throw TestFailure(description: "the candidate is out of date") }
     func restartIce() { log.append("restart") }
@@ -247,13 +250,21 @@ final class ConnectTests {
         #expect(connections[0].log == ["secret 1", "first", "second", "secret 2", "third", "secret 3", "own offer"])
     }
 
+    @Test func aConnectionWithItsOwnServersGetsTheDemandForTheRelayFirst() async throws {
+        node.view("remote", "INVITATION_RECEIVED", #","relayOnly":true"#)
+        try await negotiate()
+        #expect(connections[0].log == ["relayOnly=true", "first"])
+    }
+
     @Test func aNodeWithoutServersIsNotAsked() async throws {
         node.close()
         let client = try Client(node.configuration)
         async let login: Void = client.login()
         try await node.welcome()
         try await login
-        #expect(try await client.call("alice").iceConfiguration().servers.isEmpty)
+        let incoming = client.incomingCalls
+        node.view("remote", "INVITATION_RECEIVED")
+        #expect(try await incoming.first().iceConfiguration().servers.isEmpty)
         #expect(!node.sent.contains { $0.contains("queryIce") })
     }
 

@@ -247,6 +247,34 @@ final class EarlyOfferTests {
         #expect(log == ["early offer", "of carol"] && sent(to: 7) == ["early offer"])
     }
 
+    @Test func anAddressSaysWhenItsTeamIsOfflineAndItsConnectionIsMadeForItsUser() async throws {
+        let call = try client.call("support")
+        var users: [String] = []
+        call.connectMembers(nodeServers: false) { user in
+            users.append(user)
+            self.connections.append(EarlyConnection())
+            return self.connections[users.count - 1]
+        }
+        let team = #""error":"ERROR_FORBIDDEN","address":{"group":"g","callees":[{"user":"carol","key":"k"}]}"#
+        for fields in [team, #""invitationId":"\#(FakeNode.id)""#] {
+            let request = try await node.take("send")["requestId"] as? String ?? ""
+            node.write(#"{"answer":{"requestId":"\#(request)",\#(fields)}}"#)
+        }
+        try await takeLeg(of: FakeNode.id)
+        #expect(call.address == "support" && !call.isCalleeOffline)
+        node.view("local", "SENT_TO_REMOTE", #","calleeOffline":true"#)
+        try await until("an offline team") { call.isCalleeOffline }
+        await settle()
+        node.view("local", "RECEIVED_BY_REMOTE")
+        show([7])
+        confirm()
+        activateCaller()
+        try await expect("ask")
+        signal("turn")
+        try await until("an offer") { sent().count > 1 }
+        #expect(users == ["support", "carol"] && sent().prefix(2) == ["ask", "offer"])
+    }
+
     @Test func aMemberWithTheLegIDOfTheConfirmedMemberDoesNotCount() async throws {
         connect(try await dial(["alice", "carol"]))
         show([7])

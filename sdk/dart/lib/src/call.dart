@@ -103,7 +103,7 @@ abstract interface class Call {
   /// Unique in this client from the start, so it suits a `ValueKey`.
   String get key;
 
-  /// The other user. In a call to a team it is the first member until one has accepted.
+  /// The other user. Until somebody accepts, it is the address that was dialed, or the first member of a team.
   String get peer;
   String get content;
   String get channelId;

@@ -11,7 +11,7 @@ final class Dialing {
 
   Call call(String callee, {String content = '', String channelId = '', Duration? expire, Duration? noResponse}) {
     final terms = Terms(content, channelId, expire, noResponse, video: _video);
-    return _board.phone.call({callee}, () => [_board.invite(callee, terms)], video: _video);
+    return _board.phone.call({callee}, () => [_board.dial(callee, terms)], video: _video);
   }
 
   Call callTeam(

@@ -52,8 +52,13 @@ extension CallIce on Call {
   ///
   /// The call keeps the result for half of the credential's lifetime, so ask again before each negotiation. Without a
   /// connection it waits for 30 s, and then fails with a [RingfleetException].
-  Future<IceConfiguration> iceConfiguration() => switch (this) {
-    final LiveCall live => live.ice.get(),
-    _ => Future.value(const IceConfiguration()),
-  };
+  ///
+  /// The back end can demand the relay for one call, so this also waits until the node has described the call.
+  Future<IceConfiguration> iceConfiguration() async {
+    final live = this;
+    if (live is! LiveCall) return const IceConfiguration();
+    final configuration = await live.ice.get();
+    await live.described;
+    return live.mustUseRelay ? IceConfiguration(servers: configuration.servers, relayOnly: true) : configuration;
+  }
 }

@@ -67,7 +67,7 @@ extension LastingCall on Call {
   /// Report false when you begin to connect, and then each change. While the apps of both sides report true, the call
   /// outlasts the loss of all nodes for 30 minutes. In a group, report each member as [user]. The default is [peer].
   void reportMedia({required bool connected, String? user}) =>
-      _live?.changeMedia((_, now) => _live?.leg.reportMedia(user ?? peer, now, connected: connected));
+      _live?.changeMedia((_, now) => _live?.leg.reportMedia(user ?? invitation.peer, now, connected: connected));
 
   /// Null until the first [reportMedia].
   CallMedia? get media => _live?.leg.media.state;
@@ -84,6 +84,12 @@ extension LastingCall on Call {
 
   /// Whether the apps of both sides are joinable, so that the call can move and outlive a restart.
   bool get joinable => _live?.leg.isOpen ?? false;
+
+  /// What the user has dialed, once the node has said that it is an address such as "support". Otherwise empty.
+  String get address => _live?.dialedAddress ?? '';
+
+  /// Whether nothing rings yet, because each of the live [Call.invitations] has `calleeOffline`.
+  bool get calleeOffline => _live?.isCalleeOffline ?? false;
 
   /// Whether this device has taken over the call with `join`.
   bool get isJoined => _live?.leg.hasJoined ?? false;

@@ -12,6 +12,7 @@ import 'invitations/record.dart';
 import 'outcome.dart';
 import 'session/queries.dart';
 import 'wire/checks.dart';
+import 'wire/view.dart';
 
 /// Stands between the app and the invitations: it places outgoing invitations, and decides when the app sees an offer.
 final class Switchboard implements InvitationObserver {
@@ -63,10 +64,21 @@ final class Switchboard implements InvitationObserver {
   Iterable<Invitation> get invitations =>
       _invitations.live.where((record) => !_withheld.contains(record)).map((record) => record.invitation);
 
-  Outgoing invite(String callee, Terms terms, [Group? group]) {
-    final record = _invitations.invite(callee, terms, group: group, after: phone.hangingUp);
+  Outgoing invite(String callee, Terms terms, {Group? group, AddressHandler? onAddress}) {
+    final record = _invitations.invite(callee, terms, group: group, after: phone.hangingUp, onAddress: onAddress);
     _findCrossing();
     return record;
+  }
+
+  /// Invites one callee for a call, which goes on with a team if that callee is an address.
+  Outgoing dial(String callee, Terms terms) {
+    void follow(Outgoing dialed, Address address) {
+      final users = address.keys.keys.toSet()..remove(_invitations.session.user);
+      if (users.isEmpty) return;
+      phone.redirect(dialed, inviteGroup(users, terms, isOpen: false, address: address).invitations);
+    }
+
+    return invite(callee, terms, onAddress: follow);
   }
 
   /// Returns the users of a group, without duplicates and without the client's own user.
@@ -77,8 +89,12 @@ final class Switchboard implements InvitationObserver {
     return users.isEmpty ? throw invalid('a call needs a callee other than the caller') : users;
   }
 
-  Group inviteGroup(Set<String> users, Terms terms, {required bool isOpen}) {
-    final group = Group((callee, group) => invite(callee, terms, group), isOpen: isOpen);
+  Group inviteGroup(Set<String> users, Terms terms, {required bool isOpen, Address? address}) {
+    final group = Group(
+      (callee, group) => invite(callee, terms, group: group),
+      isOpen: isOpen,
+      address: address,
+    );
     users.forEach(group.add);
     return group;
   }

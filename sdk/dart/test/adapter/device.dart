@@ -102,6 +102,8 @@ final class Device {
       case 'returned':
         final returned = (_refs[ref] as Call).returned;
         return {'from': returned?.from, 'reason': returned?.reason};
+      case 'iceConfiguration':
+        return {'relayOnly': (await (_refs[ref] as Call).iceConfiguration()).relayOnly};
       case 'cancelAdd':
         (_refs[ref] as Call).cancelAdd(command.text('callee'));
       case 'reportMedia':

@@ -117,7 +117,10 @@ final class Refs {
   void _emitOutcome(String ref, Invitation invitation, Outcome outcome) => _emit('outcome', {
     'ref': ref,
     'id': invitation.id,
-    'peer': invitation.peer,
+    'peer': switch (_targets[ref]) {
+      Call(:final peer) => peer,
+      _ => invitation.peer,
+    },
     'peerName': invitation.peerName,
     'peerPicture': invitation.peerPicture,
     'video': switch (_targets[ref]) {

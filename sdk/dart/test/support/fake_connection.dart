@@ -19,7 +19,8 @@ final class FakeConnection implements PeerConnection, StatsSource {
   }
 
   @override
-  Future<void> setIceConfiguration(IceConfiguration configuration) => _note(configuration.servers.single.credential);
+  Future<void> setIceConfiguration(IceConfiguration configuration) =>
+      _note(configuration.servers.singleOrNull?.credential ?? 'relayOnly=${configuration.relayOnly}');
   @override
   Future<String> offer() => _note('offer');
   @override

@@ -13,12 +13,14 @@ final class _Observer implements PeerObserver {
   void noSuchMethod(Invocation invocation) {}
 }
 
-Future<Map<String, Object?>> _configured(Map<String, Object?> own) => FakeApp(TargetPlatform.iOS).run(() async {
-  const server = IceServer(['turn:node.test'], username: 'u', credential: 'c');
-  final connection = await FlutterConnection.open(_Observer(), configuration: own);
-  await connection.setIceConfiguration(const IceConfiguration(servers: [server], relayOnly: true));
-  return (connection.rtc as Connection).configuration;
-});
+Future<Map<String, Object?>> _configured(Map<String, Object?> own, {bool isDemanded = false}) =>
+    FakeApp(TargetPlatform.iOS).run(() async {
+      const server = IceServer(['turn:node.test'], username: 'u', credential: 'c');
+      final connection = await FlutterConnection.open(_Observer(), configuration: own);
+      if (isDemanded) await connection.setIceConfiguration(const IceConfiguration(relayOnly: true));
+      await connection.setIceConfiguration(const IceConfiguration(servers: [server], relayOnly: true));
+      return (connection.rtc as Connection).configuration;
+    });
 
 void connectionTests() {
   test(
@@ -95,5 +97,14 @@ void connectionTests() {
       {'urls': 'stun:app.test'},
     ];
     expect((await _configured({'iceServers': own}))['iceServers'], own);
+  });
+
+  test("the demand for the relay also applies to the app's own servers", () async {
+    const own = [
+      {'urls': 'turn:app.test'},
+    ];
+    final configuration = await _configured({'iceServers': own}, isDemanded: true);
+    expect(configuration['iceServers'], own);
+    expect(configuration['iceTransportPolicy'], 'relay');
   });
 }

@@ -94,6 +94,12 @@ function deferred<T>() {
   return { promise, resolve };
 }
 
+/** Returns whether the branch's `relayOnly` is final. */
+function isDescribed({ record }: Branch): boolean {
+  const hasView = !!record.id && !record.expected;
+  return hasView || !!record.outcome;
+}
+
 /** Returns who has ended an invitation that was not accepted. */
 function endedBy(outcome: CallOutcome, caller: boolean): CallEnd["by"] {
   if (outcome.outcome === "refused") return caller ? "peer" : "self";
@@ -127,7 +133,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
   const events = emitter<CallEvents>();
   const answered = deferred<CallOutcome>();
   const ended = deferred<CallEnd>();
-  /** Resolves when the node has said whether the call must use the relay. */
+  /** Resolves when the node has said whether the call must use the relay. It says so for each member of a team. */
   const described = deferred<void>(); // eslint-disable-line @typescript-eslint/no-invalid-void-type
   const media = newMedia();
   const adds = newAdds(host);
@@ -399,7 +405,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
   const update = () => {
     open.forEach(updateLeg);
     if (!outcome) decideOutcome();
-    if (outcome || branches.some(({ record }) => record.id && !record.expected)) described.resolve();
+    if (outcome || branches.every(isDescribed)) described.resolve();
     if (isOnline()) sendAllMessages();
     open.forEach(({ leg }) => sendAcks(leg, now()));
     updateEarly();

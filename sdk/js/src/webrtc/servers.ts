@@ -17,7 +17,10 @@ export interface ServerUpdates {
 const relaysOf = ({ iceServers }: IceConfiguration) =>
   iceServers.flatMap(({ urls }) => urls).filter((url) => /^turns?:/i.test(url));
 
-/** A connection that has servers of the app keeps them. It still uses only their relays if the call demands that. */
+/**
+ * A connection that has servers of the app keeps them. It still uses only their relays if the call demands that. In
+ * react-native-webrtc a new policy would erase those servers, so such a call gets the node's servers instead.
+ */
 export function serverUpdates(call: Call, connection: RTCPeerConnection, wanted?: boolean): ServerUpdates {
   // react-native-webrtc cannot return its configuration.
   const current = () => (connection as Partial<RTCPeerConnection>).getConfiguration?.();
@@ -35,9 +38,12 @@ export function serverUpdates(call: Call, connection: RTCPeerConnection, wanted?
   const update = async () => {
     if (!applied && !isWanted()) {
       const relayOnly = await mustUseRelay(call);
-      if (relayOnly && connection.signalingState !== "closed")
-        connection.setConfiguration({ ...current(), iceTransportPolicy: "relay" });
-      return true;
+      if (!relayOnly || connection.signalingState === "closed") return true;
+      const own = current();
+      if (own) {
+        connection.setConfiguration({ ...own, iceTransportPolicy: "relay" });
+        return true;
+      }
     }
     const configuration = await ask();
     if (!configuration || connection.signalingState === "closed") return !!configuration;

@@ -117,6 +117,10 @@ export class Device {
         const { from, reason } = refs.get(ref, "transfer").returned ?? {};
         return { from, reason };
       }
+      case "iceConfiguration": {
+        const { iceTransportPolicy } = await refs.get(ref, "iceConfiguration").iceConfiguration();
+        return { relayOnly: iceTransportPolicy === "relay" };
+      }
       case "cancelAdd":
         refs.get(ref, "cancelAdd").cancelAdd(command.callee ?? "");
         break;

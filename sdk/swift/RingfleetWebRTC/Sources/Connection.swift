@@ -50,10 +50,12 @@ final class Connection: PeerConnection {
     }
 
     func setIceConfiguration(_ ice: IceConfiguration) throws {
-        configuration.iceServers = ice.servers.map {
-            RTCIceServer(urlStrings: $0.urls, username: $0.username, credential: $0.credential)
+        if !ice.servers.isEmpty {
+            configuration.iceServers = ice.servers.map {
+                RTCIceServer(urlStrings: $0.urls, username: $0.username, credential: $0.credential)
+            }
+            verifier.servers = ice.servers
         }
-        verifier.servers = ice.servers
         configuration.iceTransportPolicy = ice.relayOnly ? .relay : .all
         guard connection.setConfiguration(configuration) else {
             throw WebRTCError(description: "WebRTC has refused the servers \(ice.servers)")

@@ -135,7 +135,10 @@ final class Joins extends SessionPart {
       _pending.remove(id)?.result.completeError(callError(cause));
     } else if (view.object('joined') case final call?) {
       final roster = _pending[id]?.roster ?? call.object('roster') ?? view.object('roster');
-      _pending.remove(id)?.result.complete(_phone.addJoined(_recordOf(_describe(call))..roster = roster, view));
+      final record = _recordOf(_describe(call))
+        ..roster = roster
+        ..relayOnly = call.flag('relayOnly');
+      _pending.remove(id)?.result.complete(_phone.addJoined(record, view));
     }
   }
 

@@ -47,6 +47,10 @@ final class LiveCall implements Call {
   final _peerChanges = Events<PeerState>();
   final _answered = Completer<Outcome>();
   final _ended = Completer<CallEnd>();
+  final _described = Completer<void>();
+
+  /// What the user has dialed, once the node has said that it is an address.
+  String? dialedAddress;
 
   /// The link of the call of two. When the call becomes a group, it continues as the link to that member.
   Link pair;
@@ -85,6 +89,19 @@ final class LiveCall implements Call {
   CallEnd? end;
 
   Leg get leg => _main;
+
+  /// The [dialedAddress], while the app sees it instead of the users who ring for it.
+  String? get shownAddress => record is Outgoing && _main.answeredAt == null ? dialedAddress : null;
+
+  /// Completes when [mustUseRelay] is known. The back end decides that for each member of a team.
+  Future<void> get described => _described.future;
+
+  bool get mustUseRelay => _legs.any((leg) => leg.record.relayOnly);
+
+  bool get isCalleeOffline {
+    if (state != CallState.sending) return false;
+    return _legs.every((leg) => leg.record.outcome != null || leg.record.calleeOffline);
+  }
 
   bool get isAudioReady => _phone.isAudioReady;
 
@@ -142,7 +159,7 @@ final class LiveCall implements Call {
   String get callUuid => record.callUuid;
 
   @override
-  String get peer => record.peer;
+  String get peer => shownAddress ?? record.peer;
 
   @override
   String get peerName => record.peerName;
@@ -198,7 +215,7 @@ final class LiveCall implements Call {
     final onlyPeer = outcome != null || _legs.length == 1;
     bool receives(Link link) => switch (link.seat) {
       final seat? => to == null ? seat.known : to == seat.member.user,
-      null => to == null || (to == peer && onlyPeer),
+      null => to == null || (to == record.peer && onlyPeer),
     };
     return sendOver([..._allLinks.where(receives)], text);
   }
@@ -255,6 +272,12 @@ final class LiveCall implements Call {
     _use([offer]);
     pair.outbox.keepThrough = 0;
     unawaited(offer.accept());
+  }
+
+  /// Continues the call with the team that rings for its callee, which is an address.
+  void redirect(List<Outgoing> team) {
+    dialedAddress = record.peer;
+    _use(team);
   }
 
   void _use(List<InvitationRecord> records) {
@@ -325,6 +348,8 @@ final class LiveCall implements Call {
   void update() {
     [..._open].forEach(_updateLeg);
     if (outcome == null) _decideOutcome();
+    final isDescribed = outcome != null || _legs.every((leg) => leg.record.isDescribed);
+    if (isDescribed && !_described.isCompleted) _described.complete();
     for (final leg in outcome == null ? _legs : [_main]) {
       if (!_isOnline || leg.end != null) continue;
       for (final link in leg.roster?.links ?? [pair]) {
@@ -459,7 +484,7 @@ final class LiveCall implements Call {
     final lasting = (_media.reported, _main.peerHeld, _main.isOpen, _main.endsAt);
     membership.publish();
     final group = (membership.list, _main.roster?.id, _main.canAdd, _main.room);
-    final details = (lasting, group, _main.quality?.reason, _media.speaker, isAudioReady);
+    final details = (lasting, group, _main.quality?.reason, _media.speaker, isAudioReady, isCalleeOffline);
     final properties = (state, peerState, _main, id, content, outcome, peerName, peerPicture, video, details);
     if (properties == _published) return;
     _published = properties;

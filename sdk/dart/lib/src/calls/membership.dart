@@ -162,12 +162,17 @@ final class Membership {
     if (leg.roster case final roster? when roster.id.isNotEmpty && !isStale) return roster.members;
     final present = _call.peerState == PeerState.reconnecting ? MemberState.reconnecting : MemberState.connected;
     if (leg.record is Incoming) return [withSwitches(leg.record.asMember(present), leg.peerSwitches)];
-    return [
+    final members = [
       for (final record in _invited)
         if (record.outcome is Accepted)
           withSwitches(record.asMember(present), leg.peerSwitches)
         else if (record.outcome == null && (_call.isOpen || _call.outcome == null))
           record.asMember(MemberState.ringing),
+    ];
+    final address = _call.shownAddress;
+    if (address == null) return members;
+    return [
+      for (final first in members.take(1)) Member(address, first.state, name: first.name, picture: first.picture),
     ];
   }
 }

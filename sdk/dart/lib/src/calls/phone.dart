@@ -118,6 +118,7 @@ final class Phone extends SessionPart {
     bool isFromUsers(Incoming offer) => users.contains(offer.peer) && !offer.isSeparate && !open;
     bool isSame(LiveCall call) => switch (call.record) {
       final Incoming offer => isFromUsers(offer) && !offer.isRinging,
+      Outgoing() when call.dialedAddress != null => !open && users.singleOrNull == call.dialedAddress,
       Outgoing(:final opensCall) =>
         opensCall == open &&
             call.invitations.length == users.length &&
@@ -130,6 +131,9 @@ final class Phone extends SessionPart {
     _acceptDialled(offer, video: video);
     return callOf(offer);
   }
+
+  /// Continues the call of an invitation to an address with its [team].
+  void redirect(Outgoing dialed, List<Outgoing> team) => _owners[dialed]?.redirect(team);
 
   /// Accepts an offer because the user has dialled its caller.
   void _acceptDialled(Incoming offer, {required bool video}) {
@@ -211,7 +215,10 @@ final class Phone extends SessionPart {
   bool get hasMedia => _engaged.any((call) => call.leg.media.hasConnected);
 
   @override
-  Frame loginFields({required bool resume, required int room}) => {'groups': _announcedGroups = groups};
+  Frame loginFields({required bool resume, required int room}) => {
+    'groups': _announcedGroups = groups,
+    'obeysRelayOnly': true,
+  };
 
   @override
   bool get needsNewLogin => groups && !_announcedGroups;

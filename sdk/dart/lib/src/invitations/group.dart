@@ -3,11 +3,12 @@ import 'dart:async';
 import '../invitation.dart';
 import '../outcome.dart';
 import '../wire/ids.dart';
+import '../wire/view.dart';
 import 'record.dart';
 
 /// Invitations to several users (docs/clients/protocol.md, "A call to several users").
 final class Group implements GroupInvitation {
-  Group(this._invite, {required this.isOpen});
+  Group(this._invite, {required this.isOpen, this.address}) : id = address?.group ?? randomKey();
 
   final Outgoing Function(String callee, Group group) _invite;
 
@@ -15,7 +16,10 @@ final class Group implements GroupInvitation {
   final bool isOpen;
 
   /// The same in all Sends, so that they count as one towards the send rate.
-  final String id = randomKey();
+  final String id;
+
+  /// Set if the members ring for an address.
+  final Address? address;
 
   final _members = <String, Outgoing>{};
   final _ended = Completer<OutgoingInvitation?>();

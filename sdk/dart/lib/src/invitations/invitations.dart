@@ -72,11 +72,12 @@ final class Invitations extends SessionPart {
   }
 
   /// Sends an invitation in a later microtask, or after [after]. If it is canceled before that, it never rings.
-  Outgoing invite(String callee, Terms terms, {Group? group, Future<void>? after}) {
+  Outgoing invite(String callee, Terms terms, {Group? group, Future<void>? after, AddressHandler? onAddress}) {
     checkCallee(callee);
     session.checkSleep(); // A sleep before this call must not count for it.
     final sendUntil = now + (terms.noResponse?.inMilliseconds ?? session.limits.noResponse);
-    final record = Outgoing(this, callee, terms, sendUntil: sendUntil, group: group)..machine.send();
+    final record = Outgoing(this, callee, terms, sendUntil: sendUntil, group: group, onAddress: onAddress)
+      ..machine.send();
     final error = !session.isOpen ? ErrorCode.notLoggedIn : (live.length >= _maxLive ? ErrorCode.limitExceeded : null);
     final request = error == null ? _requests.add(RequestKind.send, record, record.sendFields) : null;
     live.add(record);
@@ -298,6 +299,9 @@ final class Invitations extends SessionPart {
     } else if (error == null && id.isNotEmpty) {
       _update(record, View(Side.caller, id, Stage.sent));
     } else {
+      if (answer.object('address') case final address? when record is Outgoing && !machine.ending) {
+        record.onAddress?.call(record, Address(address));
+      }
       final code = error?.code ?? ErrorCode.alreadyEnd;
       final step = machine.rejected(code);
       _apply(record, machine.ended ? step : machine.fail(code), error);

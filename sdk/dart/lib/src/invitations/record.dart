@@ -45,6 +45,9 @@ sealed class InvitationRecord {
   /// The members of the group call into which the invitation leads.
   Json? roster;
 
+  /// Whether the media of the call must go through TURN.
+  bool relayOnly = false;
+
   /// When the current stage ends by itself.
   int? deadline;
 
@@ -68,6 +71,10 @@ sealed class InvitationRecord {
   /// Whether only a push has announced the invitation. Nothing about it is sent on the connection then.
   bool get isExpected => false;
   bool get calleeOffline => false;
+
+  /// Whether [relayOnly] is final, because the node has described the invitation or because it has ended.
+  bool get isDescribed => outcome != null || _hasView;
+  bool get _hasView => id.isNotEmpty && !isExpected;
 
   /// Whether the other side's outcome may depend on the report about this invitation.
   bool get isDecisive;
@@ -102,6 +109,7 @@ sealed class InvitationRecord {
     if (view.peerName.isNotEmpty) peerName = view.peerName;
     if (view.peerPicture.isNotEmpty) peerPicture = view.peerPicture;
     video |= view.video;
+    relayOnly |= view.relayOnly;
     roster ??= view.roster;
   }
 
@@ -156,8 +164,10 @@ final class Terms {
       : {'expireMs': expire?.inMilliseconds, 'noResponseMs': noResponse?.inMilliseconds};
 }
 
+typedef AddressHandler = void Function(Outgoing dialed, Address address);
+
 final class Outgoing extends InvitationRecord implements OutgoingInvitation {
-  Outgoing(super.owner, String callee, this._terms, {required this.sendUntil, this.group})
+  Outgoing(super.owner, String callee, this._terms, {required this.sendUntil, this.group, this.onAddress})
     : super(peer: callee, content: _terms.content, channelId: _terms.channelId) {
     video = _terms.video;
   }
@@ -170,6 +180,9 @@ final class Outgoing extends InvitationRecord implements OutgoingInvitation {
 
   @override
   final String key = randomKey();
+
+  /// Called before the invitation fails because its callee is an address.
+  final AddressHandler? onAddress;
 
   /// When the Send is given up.
   int sendUntil;
@@ -201,7 +214,7 @@ final class Outgoing extends InvitationRecord implements OutgoingInvitation {
   bool get isUnsupported => opensCall && owner.session.welcome?.hasGroups == false;
 
   Frame get sendFields => {
-    'key': key,
+    'key': group?.address?.keys[peer] ?? key,
     'callee': peer,
     'content': content,
     'channelId': channelId,
@@ -209,6 +222,8 @@ final class Outgoing extends InvitationRecord implements OutgoingInvitation {
     'group': group?.id,
     'conference': isSeparate && !opensCall,
     'open': opensCall,
+    'followsAddress': onAddress != null,
+    'grant': group?.address?.grant,
     'timers': _terms.timers,
   };
 

@@ -52,7 +52,7 @@ void connectMembers(
   FutureOr<PeerConnection> Function(String user, PeerObserver observer) open, {
   void Function(String user, Object error, StackTrace stack)? onError,
   bool openEarly = false,
-}) => _Connector(call, open, onError, pairOnly: false, openEarly: openEarly && call.invitations.length == 1).start();
+}) => _Connector(call, open, onError, pairOnly: false, openEarly: openEarly).start();
 
 /// Keeps one negotiation for each link of a call.
 final class _Connector {
@@ -81,6 +81,13 @@ final class _Connector {
   bool get _isOver => _call.state == CallState.ending || _call.state == CallState.ended;
 
   bool get _isGroup => _call is LiveCall && _call.leg.roster != null;
+
+  /// The function of [connectMembers] needs the user, who is not known while a team or an address rings.
+  bool get _canOpen {
+    if (pairOnly) return true;
+    if (_call is LiveCall && _call.shownAddress != null) return false;
+    return _call.invitations.length == 1;
+  }
 
   Iterable<Link> get _links =>
       _call is LiveCall ? _call.links.where((link) => !pairOnly || link == _call.pair) : [_onlyLink];
@@ -137,7 +144,7 @@ final class _Connector {
 
   Negotiation _begin(Link link) {
     final clock = _call is LiveCall ? _call.clock : Clock.system();
-    return Negotiation(_call, link, clock, _microphone, _open, _fail)..start(openEarly: openEarly);
+    return Negotiation(_call, link, clock, _microphone, _open, _fail)..start(mayOpenEarly: () => openEarly && _canOpen);
   }
 
   void _fail(String user, Object error, StackTrace stack) {

@@ -84,7 +84,7 @@ final class Negotiation implements PeerObserver {
 
   PeerConnection get _connection => _opened!;
 
-  String get user => _link.seat?.member.user ?? _call.peer;
+  String get user => _link.seat?.member.user ?? (_call is LiveCall ? _call.record.peer : _call.peer);
 
   bool get _isHeld => _call.held || (_link.seat?.member.held ?? _call.peerHeld);
 
@@ -112,18 +112,18 @@ final class Negotiation implements PeerObserver {
   bool get _canAnswerEarly => _call.state == CallState.accepting && _pairCall?.earlyOffer != null;
 
   /// The first task of the queue lasts until the call is answered, so no signal is applied before that.
-  void start({required bool openEarly}) {
+  void start({required bool Function() mayOpenEarly}) {
     _report(connected: false);
     _enqueue(() async {
-      if (openEarly) await _prepare();
+      await _prepare(mayOpenEarly);
       if (await _call.answered is! Accepted) _stopped = true;
       if (!_stopped) await _activate();
     });
   }
 
   /// Does the work that need not wait for the answer (docs/clients/protocol-media.md).
-  Future<void> _prepare() async {
-    while (_awaitsOutcome) {
+  Future<void> _prepare(bool Function() mayOpen) async {
+    while (_awaitsOutcome && mayOpen()) {
       if (_canOfferEarly) return _prepareAsCaller();
       if (_canAnswerEarly) return _prepareAsCallee();
       await _nextStep();
@@ -434,6 +434,10 @@ final class Negotiation implements PeerObserver {
     while (!_stopped) {
       try {
         final configuration = await _call.iceConfiguration();
+        final mustUseRelay = _call is LiveCall && _call.mustUseRelay;
+        if (!_stopped && mustUseRelay && _applied?.relayOnly != true) {
+          await _connection.setIceConfiguration(_applied = const IceConfiguration(relayOnly: true));
+        }
         if (_stopped || configuration.servers.isEmpty || configuration == _applied) return;
         return _connection.setIceConfiguration(_applied = configuration);
       } on RingfleetException {

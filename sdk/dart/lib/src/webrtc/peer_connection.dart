@@ -9,6 +9,9 @@ enum PathState { connecting, connected, disconnected, failed }
 /// The part of a WebRTC connection that `connect` uses.
 abstract interface class PeerConnection {
   /// Applies the node's servers. A connection with servers of the app keeps those servers.
+  ///
+  /// If the back end demands the relay for the call, the first configuration has only [IceConfiguration.relayOnly]. A
+  /// connection with servers of the app must apply that one, too.
   Future<void> setIceConfiguration(IceConfiguration configuration);
 
   /// Creates an offer, sets it as the local description, and returns its SDP.

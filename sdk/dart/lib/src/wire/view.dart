@@ -53,6 +53,20 @@ enum Side {
   };
 }
 
+/// The team that rings for the callee of a Send (docs/clients/protocol.md, "Addresses").
+final class Address {
+  Address(Json json)
+    : group = json.string('group'),
+      grant = json.string('grant'),
+      keys = {for (final callee in json.objects('callees')) callee.string('user'): callee.string('key')};
+
+  final String group;
+  final String grant;
+
+  /// The key of the Send to each user.
+  final Map<String, String> keys;
+}
+
 /// The node's state of one invitation: a LocalView or a RemoteView.
 final class View {
   /// A view that the client makes up, to end an invitation or to apply an answer that has no view.
@@ -103,5 +117,6 @@ final class View {
   String? get confirmDevice => _json.optionalString('confirmDevice');
   bool get verdict => _json.flag('verdict');
   bool get calleeOffline => _json.flag('calleeOffline');
+  bool get relayOnly => _json.flag('relayOnly');
   int? get remainingMs => _json.optionalInteger('remainingMs');
 }

@@ -40,18 +40,19 @@ final class FlutterConnection implements PeerConnection, StatsSource {
 
   @override
   Future<void> setIceConfiguration(IceConfiguration configuration) async {
-    if (_configuration['iceServers'] case [_, ...]) return;
+    if (_configuration['iceServers'] case [_, ...] when configuration.servers.isNotEmpty) return;
     // The plugin resets each setting that is missing here.
     await rtc.setConfiguration({
       ..._configuration,
       if (configuration.relayOnly) 'iceTransportPolicy': 'relay',
-      'iceServers': [
-        for (final IceServer(:urls, :username, :credential) in configuration.servers)
-          {
-            'urls': urls,
-            if (username.isNotEmpty) ...{'username': username, 'credential': credential},
-          },
-      ],
+      if (configuration.servers.isNotEmpty)
+        'iceServers': [
+          for (final IceServer(:urls, :username, :credential) in configuration.servers)
+            {
+              'urls': urls,
+              if (username.isNotEmpty) ...{'username': username, 'credential': credential},
+            },
+        ],
     });
   }
 

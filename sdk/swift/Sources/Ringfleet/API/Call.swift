@@ -42,13 +42,15 @@ public struct Call: Identifiable, Hashable, @unchecked Sendable {
         /// An outgoing call becomes incoming if it crosses a call of the other user and that call is the one that
         /// continues. So the two sides of an answered call always have different directions.
         public let direction: Direction
-        /// The other user. In a call to a team it is the first member until one has accepted.
-        public let peer: String
+        /// The other user. Until somebody accepts, it is the ``address``, or else the first member of a team.
+        public internal(set) var peer: String
+        /// What the user has dialed, once the node has said that it is an address such as "support".
+        public internal(set) var address: String?
         public let content: String
         public let channelID: String
         public let state: State
-        /// No device of the callee is connected, so nothing rings yet.
-        public let isCalleeOffline: Bool
+        /// No device of the callee is connected, so nothing rings yet. In a team it holds for each live invitation.
+        public internal(set) var isCalleeOffline = false
         /// Nil until the call is answered and the node has reported the state of the other side.
         public internal(set) var peerState: PeerState?
         /// The outcome of the invitation.
@@ -112,7 +114,6 @@ public struct Call: Identifiable, Hashable, @unchecked Sendable {
             appearance = invitation.appearance
             content = invitation.content
             channelID = invitation.channelID
-            isCalleeOffline = invitation.isCalleeOffline && state == .sending
             self.state = state
             self.peerState = peerState
             self.outcome = outcome

@@ -182,7 +182,7 @@ public final class Client: Sendable {
             isVideo: video, content: content, channelID: channelID, expire: expire, noResponse: noResponse)
         return try core.run {
             try core.phone.checkCallee(callee)
-            return Call(core, core.phone.call([callee], video: video) { [core.invitations.invite(callee, terms)] })
+            return Call(core, core.phone.call([callee], video: video) { [core.phone.dial(callee, terms)] })
         }
     }
 

@@ -7,6 +7,8 @@ final class CallRecord {
     let key: UUID
     let answered = Promise<Outcome>()
     let ended = Promise<Call.End>()
+    /// Resolves when `mustUseRelay` is known. The back end decides that for each member of a team.
+    let described = Attempt<Void>()
     let updates = Broadcast<Call.Status>()
     let inbox = Mailbox()
     /// The link of the call of two. When the call becomes a group, it continues as the link to that member.
@@ -25,6 +27,8 @@ final class CallRecord {
     private(set) var openLegs: [Leg]
     /// The leg of the user who has accepted. Until a user accepts, it is the first leg.
     private(set) var main: Leg
+    /// What the user has dialed, once the node has said that it is an address.
+    private(set) var address: String?
     /// What the app was last told.
     private(set) var status: Call.Status
     /// After a hang-up, new invitations wait for the end of this call until this time, because its users are still
@@ -34,6 +38,7 @@ final class CallRecord {
     private unowned let core: Core
     private var divertsSignals = false
     private(set) var hasHungUp = false
+    private var isDescribed = false
     private var outcome: Outcome?
     /// The time limit that `status` has as a date.
     private var publishedLimit: Duration?
@@ -72,6 +77,11 @@ final class CallRecord {
 
     /// The leg whose invitation has the accept that this device has confirmed.
     var confirmedLeg: Leg? { legs.first { $0.invitation.machine.confirmedDevice != nil } }
+
+    /// The address, while the app sees it instead of the users who ring for it.
+    var shownAddress: String? { main.invitation.direction == .outgoing && main.answeredAt == nil ? address : nil }
+
+    var mustUseRelay: Bool { legs.contains(where: \.invitation.isRelayOnly) }
 
     var links: [Link] { main.roster?.links ?? [pair] }
 
@@ -130,6 +140,15 @@ final class CallRecord {
         invitation.call = self
         pair.outbox.keepThrough = 0
         core.invitations.reply(to: invitation, accept: true)
+    }
+
+    /// Continues the call with the team that rings for its callee, which is an address.
+    func redirect(to team: [InvitationRecord]) {
+        address = main.invitation.peer
+        legs = team.map { Leg($0, media: media, of: core) }
+        main = legs[0]
+        openLegs += legs
+        for invitation in team { invitation.call = self }
     }
 
     func changeMedia(_ change: (Media) -> Void) {
@@ -254,10 +273,17 @@ final class CallRecord {
         for leg in outcome == nil ? legs : [main] where isOnline && leg.end == nil { sendMessages(on: leg) }
         if core.scheduler.isDue(hangUpDeadline) { hangUpDeadline = nil }
         if let deadline = main.settleDeadline, now < deadline { core.scheduler.wake(at: deadline) }
+        resolveDescribed()
         let hasChanged = status.end == nil && publish()
         membership.tick()
         earlyOffer.tick()
         return hasChanged
+    }
+
+    private func resolveDescribed() {
+        guard !isDescribed else { return }
+        isDescribed = outcome != nil || legs.allSatisfy(\.invitation.isDescribed)
+        if isDescribed { described.resolve(.success(()), on: core.scheduler) }
     }
 
     private func decideOutcome() {
@@ -288,6 +314,10 @@ final class CallRecord {
     }
 
     private func addDetails(to new: inout Call.Status) {
+        let live = legs.map(\.invitation).filter { $0.outcome == nil }
+        new.isCalleeOffline = new.state == .sending && live.allSatisfy(\.isCalleeOffline)
+        new.peer = shownAddress ?? new.peer
+        new.address = address
         new.isRefusedAsBusy = main.invitation.isRefusedAsBusy
         new.media = media.state
         new.isHeld = media.inputs.isHeld

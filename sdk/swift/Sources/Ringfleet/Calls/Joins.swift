@@ -57,6 +57,7 @@ final class Joins: SessionPart {
             joined.direction, peer: joined.peer, content: "", channelID: joined.channelID, now: core.scheduler.now)
         invitation.appearance = joined.appearance
         invitation.roster = pending[id]?.roster ?? joined.roster ?? view.roster
+        invitation.isRelayOnly = seat.relayOnly ?? false
         invitation.machine.id = id
         invitation.machine.phase = .accepted
         invitation.conclude(at: core.scheduler.now)

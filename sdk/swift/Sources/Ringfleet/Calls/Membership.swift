@@ -136,6 +136,12 @@ final class Membership {
         // The first leg of an open call gets no more rosters after its callee has refused.
         let isStale = status.outcome == nil && call.main.end != nil
         if let roster = call.main.roster, roster.id != nil, !isStale { return roster.seats.map(\.member) }
+        if let address = call.shownAddress {
+            let ringing = call.legs.map(\.invitation).filter { $0.outcome == nil }.prefix(1)
+            return ringing.map {
+                Call.Member(user: address, state: .ringing, inputs: Inputs(), appearance: $0.appearance)
+            }
+        }
         let present: Call.Member.State = status.peerState == .reconnecting ? .reconnecting : .connected
         return call.legs.map(\.invitation).compactMap { invitation in
             if invitation.direction == .incoming || invitation.state == .accepted {

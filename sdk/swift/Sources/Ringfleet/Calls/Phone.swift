@@ -52,8 +52,20 @@ final class Phone: SessionPart {
         return callees
     }
 
-    func inviteGroup(_ callees: [String], _ terms: InvitationTerms, isOpen: Bool) -> GroupRecord {
-        let group = GroupRecord(terms: terms, isOpen: isOpen)
+    /// Invites one callee for a call, which goes on with a team if that callee is an address.
+    func dial(_ callee: String, _ terms: InvitationTerms) -> InvitationRecord {
+        let dialed = core.invitations.invite(callee, terms, followsAddress: true)
+        dialed.onAddress = { [unowned self, unowned dialed] address in
+            guard let call = dialed.call, let users = try? callees(of: address.users) else { return }
+            call.redirect(to: inviteGroup(users, terms, isOpen: false, address: address).members)
+        }
+        return dialed
+    }
+
+    func inviteGroup(
+        _ callees: [String], _ terms: InvitationTerms, isOpen: Bool, address: Address? = nil
+    ) -> GroupRecord {
+        let group = GroupRecord(terms: terms, isOpen: isOpen, address: address)
         for callee in callees { group.invite(callee, with: core.invitations) }
         watch(group)
         return group
@@ -74,8 +86,8 @@ final class Phone: SessionPart {
         let existing = calls.first { call in
             guard call.status.outcome == nil, call.status.state != .ending else { return false }
             guard call.main.invitation.opensCall == isOpen else { return false }
-            return call.status.direction == .incoming
-                ? isFromUsers(call.main.invitation) : Set(call.legs.map(\.invitation.peer)) == users
+            let dialed = call.address.map { [$0] } ?? call.legs.map(\.invitation.peer)
+            return call.status.direction == .incoming ? isFromUsers(call.main.invitation) : Set(dialed) == users
         }
         let ringing = core.invitations.live.first { $0.isRingingHere && isFromUsers($0) }
         let call = existing ?? ringing.map(ring) ?? add(invite())

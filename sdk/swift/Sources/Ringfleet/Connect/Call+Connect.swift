@@ -10,6 +10,7 @@ extension Call {
     ///
     /// - Parameters:
     ///   - nodeServers: Whether the connection gets ``iceConfiguration()``. Pass false if it has servers of its own.
+    ///     It then gets a configuration only if the back end demands the relay, and that has no servers.
     ///   - onError: Is called if the negotiation has failed and stops. The default prints the error and hangs up a
     ///     call of two.
     ///   - makeConnection: Makes a connection with its tracks. It is called at once, and again whenever the other side

@@ -48,8 +48,9 @@ final class Connector {
         let record = call.record
         let links = call.core.read {
             if isPairOnly { return record.links.filter { $0 === record.pair } }
-            // While a team rings, the user of its link is not known.
-            let mayBegin = record.status.state == .active || (record.main.roster == nil && record.legs.count == 1)
+            // While a team or an address rings, the user of its link is not known.
+            let knowsUser = record.main.roster == nil && record.legs.count == 1 && record.address == nil
+            let mayBegin = record.status.state == .active || knowsUser
             return mayBegin ? record.links.filter { $0 === record.pair || $0.stream != nil } : []
         }
         keep(links)

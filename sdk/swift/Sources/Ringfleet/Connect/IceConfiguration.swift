@@ -30,8 +30,22 @@ extension Call {
     /// Returns the node's STUN and TURN servers, with a short-lived credential. The list is empty if the node has none.
     /// The call keeps the result for half of the credential's lifetime, so ask again before each ICE restart.
     ///
+    /// The back end can demand the relay for one call, so this also waits until the node has described the call.
+    ///
     /// - Throws: ``RingfleetError`` without a session, or if no node answers within 30 seconds.
     public func iceConfiguration() async throws -> IceConfiguration {
+        let configuration = try await nodeConfiguration()
+        guard try await mustUseRelay() else { return configuration }
+        return IceConfiguration(servers: configuration.servers, relayOnly: true)
+    }
+
+    /// Waits until the node has described the call, and returns whether the back end has demanded the relay for it.
+    func mustUseRelay() async throws -> Bool {
+        try await core.read { record.described }.get()
+        return core.read { record.mustUseRelay }
+    }
+
+    private func nodeConfiguration() async throws -> IceConfiguration {
         let now = core.scheduler.clock.now
         if let kept = core.read({ record.ice }), now < kept.renewAt { return kept.configuration }
         let answer = try await core.run { core.queries.ask(Query(kind: .queryIce)) }.get()

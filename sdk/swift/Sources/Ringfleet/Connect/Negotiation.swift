@@ -318,13 +318,12 @@ final class Negotiation {
 
     /// Any offer may restart ICE, which needs a valid credential on both sides.
     private func beginDescription() async throws {
-        if usesNodeServers {
-            let servers = try await fetchServers()
-            try Task.checkCancellation()
-            if !servers.servers.isEmpty && servers != appliedServers {
-                try connection.setIceConfiguration(servers)
-                appliedServers = servers
-            }
+        let servers = try await fetchServers()
+        try Task.checkCancellation()
+        let saysSomething = !servers.servers.isEmpty || servers.relayOnly
+        if saysSomething && servers != appliedServers {
+            try connection.setIceConfiguration(servers)
+            appliedServers = servers
         }
         hasBegun = true
         needsOffer = false  // The connection asks again if an answer does not cover everything.
@@ -343,6 +342,7 @@ final class Negotiation {
     }
 
     private func fetchServers() async throws -> IceConfiguration {
+        guard usesNodeServers else { return IceConfiguration(servers: [], relayOnly: try await call.mustUseRelay()) }
         while true {
             if let servers = try? await call.iceConfiguration() { return servers }
             try await clock.sleep(for: Self.askAgain)

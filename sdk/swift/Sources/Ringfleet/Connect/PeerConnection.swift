@@ -10,6 +10,7 @@ public protocol PeerConnection: AnyObject, Sendable {
     /// have no candidates. By default it is false, and both methods are called only when the call is active.
     var allowsEarlyNegotiation: Bool { get }
 
+    /// A configuration without servers only demands the relay. The connection then keeps the servers that it has.
     func setIceConfiguration(_ configuration: IceConfiguration) throws
 
     /// Creates an offer, sets it as the local description, and returns its SDP.

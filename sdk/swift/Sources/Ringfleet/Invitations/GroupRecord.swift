@@ -30,14 +30,17 @@ struct InvitationTerms {
 final class GroupRecord {
     let key = UUID()
     let isOpen: Bool
+    /// Set if the members ring for an address.
+    let address: Address?
     let ended = Promise<Void>()
     private let terms: InvitationTerms
     private(set) var members: [InvitationRecord] = []
     /// The first invitation that was accepted.
     private(set) var accepted: InvitationRecord?
 
-    init(terms: InvitationTerms, isOpen: Bool) {
+    init(terms: InvitationTerms, isOpen: Bool, address: Address?) {
         self.terms = terms
+        self.address = address
         self.isOpen = isOpen
     }
 

@@ -30,6 +30,10 @@ final class InvitationRecord {
     var isOverdue = false
     /// The members of the group call into which the invitation leads.
     var roster: RosterView?
+    /// The media of the call must go through TURN.
+    var isRelayOnly = false
+    /// Is called before the invitation fails because its callee is an address.
+    var onAddress: ((Address) -> Void)?
     var outcome: Outcome?
     weak var group: GroupRecord?
     weak var call: CallRecord?
@@ -62,6 +66,9 @@ final class InvitationRecord {
     var id: String { machine.id }
     var direction: Direction { machine.direction }
     var opensCall: Bool { terms.open == true }
+    /// Whether `isRelayOnly` is final, because the node has described the invitation or because it has ended.
+    var isDescribed: Bool { outcome != nil || hasView }
+    private var hasView: Bool { !id.isEmpty && !isExpected }
     var isRingingHere: Bool { direction == .incoming && state == .ringing }
 
     var state: Invitation.State {
@@ -102,6 +109,7 @@ final class InvitationRecord {
         if !allowsVideo { appearance.isVideo = false }
         roster = roster ?? view.roster
         if view.separate == true || roster != nil { isSeparate = true }
+        if view.relayOnly == true { isRelayOnly = true }
         if view.interrupts == true { interrupts = true }
     }
 

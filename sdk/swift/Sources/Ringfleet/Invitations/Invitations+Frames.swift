@@ -169,6 +169,7 @@ extension Invitations {
             apply(Update(id: id, phase: .sent), View(), to: record)
         }
         guard let error else { return }
+        if let address = answer.address, !record.machine.isEnding { record.onAddress?(address) }
         let refusal = RingfleetError(
             error, answer.message ?? "the node has refused the invitation", cause: answer.cause,
             retryAfter: Duration(wire: answer.retryAfterMs))

@@ -40,16 +40,20 @@ final class Invitations: SessionPart {
 
     // MARK: What the app does
 
-    func invite(_ callee: String, _ terms: InvitationTerms, group: GroupRecord? = nil) -> InvitationRecord {
+    func invite(
+        _ callee: String, _ terms: InvitationTerms, group: GroupRecord? = nil, followsAddress: Bool = false
+    ) -> InvitationRecord {
         let record = InvitationRecord(
             .outgoing, peer: callee, content: terms.content, channelID: terms.channelID, now: now)
         record.group = group
         record.appearance.isVideo = terms.isVideo
         record.isSeparate = group?.isOpen == true
+        let address = group?.address
         record.terms = Request(
-            key: record.key.hex, callee: callee, content: terms.content.nonEmpty, channelId: terms.channelID.nonEmpty,
-            timers: terms.timers, group: group?.key.hex, video: terms.isVideo.ifSet,
-            conference: terms.opensCall ? nil : group?.isOpen.ifSet, open: terms.opensCall.ifSet)
+            key: address?.key(of: callee) ?? record.key.hex, callee: callee, content: terms.content.nonEmpty,
+            channelId: terms.channelID.nonEmpty, timers: terms.timers, group: address?.group ?? group?.key.hex,
+            video: terms.isVideo.ifSet, conference: terms.opensCall ? nil : group?.isOpen.ifSet,
+            open: terms.opensCall.ifSet, grant: address?.grant, followsAddress: followsAddress.ifSet)
         let nodeDefault = Duration(wire: session.lastWelcome?.timers?.noResponseMs)
         record.sendDeadline = now + (terms.noResponse ?? nodeDefault ?? .seconds(30))
         live.append(record)

@@ -29,6 +29,7 @@ struct Login: Encodable {
     let minVersion = 1
     let maxVersion = 1
     let heartbeat = true
+    let obeysRelayOnly = true
     var user: String?
     var device: String
     var token: String?
@@ -96,6 +97,8 @@ struct Request: Encodable {
     var video: Bool?
     var conference: Bool?
     var open: Bool?
+    var grant: String?
+    var followsAddress: Bool?
     var resumed: Resumed?
 }
 

@@ -131,6 +131,7 @@ struct View: Decodable {
     var separate: Bool?
     var interrupts: Bool?
     var roster: RosterView?
+    var relayOnly: Bool?
 
     /// A view has only the other user's name and picture.
     var appearance: Appearance {
@@ -150,6 +151,23 @@ struct Answer: Decodable {
     var message: String?
     var local: View?
     var remote: View?
+    var address: Address?
+}
+
+/// The team that rings for the callee of a Send (docs/clients/protocol.md, "Addresses").
+struct Address: Decodable {
+    struct Callee: Decodable {
+        var user: String?
+        var key: String?
+    }
+
+    var callees: [Callee]?
+    var group: String?
+    var grant: String?
+
+    var users: [String] { callees?.compactMap(\.user) ?? [] }
+
+    func key(of user: String) -> String? { callees?.first { $0.user == user }?.key }
 }
 
 struct Retell: Decodable {
@@ -166,6 +184,7 @@ struct QueryAnswer: Decodable {
         var side: Scalar?
         var channelId: String?
         var group: String?
+        var relayOnly: Bool?
         var accepted: Bool?
         var missed: Bool?
         var reason: Scalar?

@@ -64,8 +64,14 @@ public class Call internal constructor(internal val live: LiveCall) {
     public val id: String get() = invitation.id
     public val callUuid: UUID? get() = invitation.callUuid
 
-    /** The other user. In a call to a team it is the first member until one has accepted. */
-    public val peer: String get() = invitation.peer
+    /** The other user. Until somebody accepts, it is the [address] if there is one, or the first member of a team. */
+    public val peer: String get() = loop.read { live.shownAddress ?: live.main.record.peer }
+
+    /** What the user has dialed, once the node has said that it is an address such as "support". Otherwise empty. */
+    public val address: String get() = loop.read { live.address.orEmpty() }
+
+    /** Whether nothing rings yet, because each of the live [invitations] has [OutgoingInvitation.isCalleeOffline]. */
+    public val isCalleeOffline: Boolean get() = loop.read { live.isCalleeOffline }
 
     /** The other user's name as plain text, or empty. A caller learns it when the call rings. */
     public val peerName: String get() = invitation.peerName
@@ -227,9 +233,15 @@ public class Call internal constructor(internal val live: LiveCall) {
     /**
      * Returns the node's STUN and TURN servers with fresh credentials, or no servers if the node has none. [connect]
      * calls it by itself. Without a connection it waits, and fails after 30 s.
+     *
+     * The back end can demand the relay for one call, so this also waits until the node has described the call.
      */
     @JvmSynthetic
-    public suspend fun iceConfiguration(): IceConfiguration = live.ice.get()
+    public suspend fun iceConfiguration(): IceConfiguration {
+        val configuration = live.ice.get()
+        live.described.await()
+        return if (loop.read { live.mustUseRelay }) configuration.copy(relayOnly = true) else configuration
+    }
 
     /** [iceConfiguration] for Java. */
     public fun iceConfigurationAsync(): CompletableFuture<IceConfiguration> = loop.future { iceConfiguration() }

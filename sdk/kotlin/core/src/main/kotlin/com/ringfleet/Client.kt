@@ -1,5 +1,6 @@
 package com.ringfleet
 
+import com.ringfleet.internal.Address
 import com.ringfleet.internal.Countdown
 import com.ringfleet.internal.Crossing
 import com.ringfleet.internal.Group
@@ -215,8 +216,8 @@ public class Client(
         expireMs: Long = 0,
         noResponseMs: Long = 0,
     ): Call = loop.call {
-        val terms = Terms(video, content, channelId, expireMs, noResponseMs)
-        phone.call(setOf(callee), video) { listOf(send(callee, terms)) }.call
+        val terms = Terms(video, content, channelId, expireMs, noResponseMs, followsAddress = true)
+        phone.call(setOf(callee), video) { listOf(dial(callee, terms)) }.call
     }
 
     /** Calls a team. The first member who accepts takes the call. Duplicates and the client's own user are left out. */
@@ -503,10 +504,19 @@ public class Client(
         }
     }
 
-    private fun sendAll(callees: Collection<String>, terms: Terms, open: Boolean): Group {
+    /** Invites one callee for a call, which goes on with a team if that callee is an address. */
+    private fun dial(callee: String, terms: Terms): Record = send(callee, terms).apply {
+        onAddress = { address ->
+            val users = address.keys.keys - session.user
+            if (users.isNotEmpty()) call?.redirect(sendAll(users, terms, open = false, address).members)
+        }
+    }
+
+    private fun sendAll(callees: Collection<String>, terms: Terms, open: Boolean, address: Address? = null): Group {
         callees.forEach { checkUser("callee", it) }
         val others = callees.toSet() - session.user
         checkArgument(others.isNotEmpty()) { "a call needs a callee other than the caller" }
-        return Group(session, open) { callee, group -> send(callee, terms, group) }.apply { others.forEach(::add) }
+        return Group(session, open, address) { callee, group -> send(callee, terms, group) }
+            .apply { others.forEach(::add) }
     }
 }

@@ -9,7 +9,12 @@ import java.util.concurrent.CompletableFuture
  * failed future ends the negotiation.
  */
 public interface MediaConnection {
-    /** Sets the node's servers. It is called before a description, and only if they have changed. */
+    /**
+     * Sets the node's servers. It is called before a description, and only if they have changed.
+     *
+     * If the back end demands the relay for the call, the first configuration has only [IceConfiguration.relayOnly].
+     * A connection with servers of the app must apply that one, too.
+     */
     public fun setIceConfiguration(configuration: IceConfiguration)
 
     /** Creates an offer, sets it as the local description, and returns its SDP. */

@@ -36,7 +36,7 @@ class ConnectTest {
         }
 
         override fun setIceConfiguration(configuration: IceConfiguration) =
-            note("ice ${configuration.servers.single().credential}")
+            note("ice ${configuration.servers.singleOrNull()?.credential ?: "relayOnly=${configuration.relayOnly}"}")
 
         override fun offer() = CompletableFuture.completedFuture("mine").also { note("offer") }
 
@@ -352,7 +352,29 @@ class ConnectTest {
         val late = pushed.iceConfigurationAsync()
         client.loginAsync()
         world.welcome()
+        assertFalse(late.isDone)
+        world.remote()
         assertEquals(IceConfiguration(), late.getNow(null))
+    }
+
+    @Test
+    fun `the demand for the relay precedes the description even without servers`() {
+        ring()
+        world.remote(more = ""","relayOnly":true""")
+        accept()
+        say(OFFER)
+        say(OFFER)
+        assertLog("open", "ice relayOnly=true", "remote", "remote")
+    }
+
+    @Test
+    fun `the demand for the relay comes apart from the servers, which a connection may ignore`() {
+        ring(ice = true)
+        world.remote(more = ""","relayOnly":true""")
+        giveIce("first")
+        accept()
+        say(OFFER)
+        assertLog("open", "ice relayOnly=true", "ice first", "remote")
     }
 
     @Test

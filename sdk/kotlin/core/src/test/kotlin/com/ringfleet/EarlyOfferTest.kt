@@ -254,6 +254,27 @@ class EarlyOfferTest {
     }
 
     @Test
+    fun `an address says when its team is offline, and connectMembers waits for its user`() {
+        call = client.call("support")
+        connectMembers(call, opensEarly = true) { user, listener -> FakeConnection(listener).also { note(user) } }
+        val answer = { fields: String ->
+            world.advance()
+            world.receive("""{"answer":{"requestId":"${world.last("send")?.string("requestId")}",$fields}}""")
+        }
+        answer(""""error":"ERROR_FORBIDDEN","address":{"group":"g","callees":[{"user":"carol","key":"k"}]}""")
+        answer(""""invitationId":"$OWN"""")
+        assertEquals("support" to false, call.address to call.isCalleeOffline)
+        local(OWN, "SENT_TO_REMOTE", ""","calleeOffline":true""")
+        assertEquals(true, call.isCalleeOffline)
+        local(OWN, "RECEIVED_BY_REMOTE")
+        view(OWN, 8)
+        confirm(8)
+        assertLog()
+        answered()
+        assertLog("open", "carol")
+    }
+
+    @Test
     fun `the offer has no addresses, and goes to eight legs`() {
         offerSdp = "m=audio 5000 RTP 0\r\nc=IN IP4 192.0.2.1\r\na=rtcp:5001 IN IP4 192.0.2.1\r\na=$HOST\r\na=mid:0\r\n"
         dial(1)

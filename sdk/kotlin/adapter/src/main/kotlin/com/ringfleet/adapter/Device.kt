@@ -105,6 +105,8 @@ class Device(options: Json, private val output: Output, platform: Platform, scop
 
             "members" -> return Json.of("members" to membersOf(refs[ref] as Call))
 
+            "iceConfiguration" -> return Json.of("relayOnly" to (refs[ref] as Call).iceConfiguration().relayOnly)
+
             "join" -> refs.add(ref, client.join(command.string("id")))
 
             "markMissedCallsSeen" -> client.markMissedCallsSeen(missed)

@@ -119,9 +119,8 @@ class Refs(private val output: Output, private val scope: CoroutineScope, privat
 
     private fun emitOutcome(ref: String, invitation: Invitation, outcome: Outcome?) {
         if (outcome == null || !decided.add(ref)) return
-        val fields = fieldsOf(outcome)
-        val about =
-            with(invitation) { Json.of("ref" to ref, "id" to id, "peer" to peer, "direction" to direction.word) }
+        val fields = fieldsOf(outcome) + Json.of("peer" to ((targets[ref] as? Call)?.peer ?: invitation.peer))
+        val about = with(invitation) { Json.of("ref" to ref, "id" to id, "direction" to direction.word) }
         output.emit("outcome", about + fields + with(invitation) { looks(peerName, peerPicture, isVideo) })
     }
 }

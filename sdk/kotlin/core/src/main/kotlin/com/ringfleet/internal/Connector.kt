@@ -14,7 +14,7 @@ internal class Connector(
     private val factory: MediaConnection.MemberFactory,
     private val onError: BiConsumer<String, Exception>?,
     private val pairOnly: Boolean,
-    opensEarly: Boolean,
+    private val opensEarly: Boolean,
 ) {
     private val call = live.call
     private val loop = live.session.loop
@@ -22,8 +22,8 @@ internal class Connector(
     private val negotiations = LinkedHashMap<Link, Negotiation>()
     private var hasRejectedGroup = false
 
-    /** The factory of `connectMembers` needs the user, who is not known while a team rings. */
-    private val opensEarly = opensEarly && (pairOnly || loop.read { live.legs.size == 1 })
+    /** The factory of `connectMembers` needs the user, who is not known while a team or an address rings. */
+    private val canOpen: Boolean get() = pairOnly || loop.read { live.legs.size == 1 && live.shownAddress == null }
     private val isGroup: Boolean get() = loop.read { live.main.roster != null }
 
     /** It is one step, so that no event falls between the subscriptions. */
@@ -42,8 +42,9 @@ internal class Connector(
 
     private fun keep(links: List<Link>) {
         (negotiations.keys - links.toSet()).forEach { negotiations.remove(it)?.close() }
-        links.forEach {
-            negotiations.getOrPut(it) { Negotiation(live, it, factory, microphone, opensEarly && it.isPair, ::fail) }
+        for (link in links) {
+            val mayOpenEarly = { opensEarly && link.isPair && canOpen }
+            negotiations.getOrPut(link) { Negotiation(live, link, factory, microphone, mayOpenEarly, ::fail) }
         }
     }
 

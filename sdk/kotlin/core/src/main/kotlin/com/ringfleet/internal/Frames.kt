@@ -61,6 +61,7 @@ internal data class View(
     val separate: Boolean = false,
     val interrupts: Boolean = false,
     val roster: Json? = null,
+    val relayOnly: Boolean = false,
 ) {
     val isOffer: Boolean get() = !forCaller && phase <= Phase.RINGING
 
@@ -95,9 +96,19 @@ internal data class View(
                 separate = json.boolean("separate"),
                 interrupts = json.boolean("interrupts"),
                 roster = json.child("roster"),
+                relayOnly = json.boolean("relayOnly"),
             )
         }
     }
+}
+
+/** The team that rings for the callee of a Send (docs/clients/protocol.md, "Addresses"). */
+internal class Address(json: Json) {
+    val group = json.string("group")
+    val grant = json.string("grant")
+
+    /** The key of the Send to each user. */
+    val keys = json.children("callees").associate { it.string("user") to it.string("key") }
 }
 
 private fun returnedOf(roster: Json) =

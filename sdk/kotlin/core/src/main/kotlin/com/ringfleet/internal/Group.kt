@@ -4,8 +4,13 @@ import com.ringfleet.InvitationState
 import com.ringfleet.Outcome
 
 /** Invitations to several users, which count as one (docs/clients/protocol.md, "A call to several users"). */
-internal class Group(val session: Session, val isOpen: Boolean, private val invite: (String, Group) -> Record) {
-    val id = randomKey()
+internal class Group(
+    val session: Session,
+    val isOpen: Boolean,
+    val address: Address?,
+    private val invite: (String, Group) -> Record,
+) {
+    val id = address?.group ?: randomKey()
 
     /** The newest invitation of each user, in the order in which the users were added. */
     var members = emptyList<Record>()

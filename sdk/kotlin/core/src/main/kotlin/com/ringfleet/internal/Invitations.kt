@@ -342,6 +342,8 @@ internal class Invitations(private val session: Session) {
             error.isEmpty() -> applyView(record, view?.takeIf { it.phase != Phase.IDLE } ?: View(true, id, Phase.SENT))
 
             else -> {
+                val address = answer.child("address")?.let(::Address)
+                if (address != null && !record.machine.ending) record.onAddress?.invoke(address)
                 record.machine.rejected(error)
                 if (!record.machine.hasEnded) record.machine.endHere(Phase.FAILED, error)
                 apply(record, answer = answer)

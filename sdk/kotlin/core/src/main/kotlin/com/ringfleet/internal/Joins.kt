@@ -66,6 +66,7 @@ internal class Joins(private val phone: Phone, private val queries: Queries) : S
         val record = Record(session, machine, joined.peer, "", joined.channelId, Json.of("key" to randomKey()))
         record.describe(Appearance(joined.peerName, joined.peerPicture, joined.isVideo), separate = false)
         record.roster = listOf(join.listed, seat, view).firstNotNullOfOrNull { it.child("roster") }
+        record.relayOnly = seat.boolean("relayOnly")
         record.show()
         join.result.resolve(phone.addJoined(record, join.legId, joined.talkMs, Inputs(seat)).call)
     }

@@ -31,6 +31,20 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
     var main = legs.first()
         private set
 
+    /** What the user has dialed, once the node has said that it is an address. */
+    var address: String? = null
+        private set
+
+    /** The [address], while the app sees it instead of the users who ring for it. */
+    val shownAddress: String? get() = address.takeIf { main.record.isCaller && !main.isAnswered }
+
+    /** Resolves when [mustUseRelay] is known. The back end decides that for each member of a team. */
+    val described = Promise<Unit>(session.loop)
+    val mustUseRelay: Boolean get() = legs.any { it.record.relayOnly }
+
+    val isCalleeOffline: Boolean
+        get() = state == CallState.SENDING && legs.all { it.record.outcome != null || it.record.calleeOffline }
+
     /**
      * The number of crossing calls that this call may still join. While it is positive, the call does not end with its
      * invitations.
@@ -69,6 +83,7 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
         openLegs.forEach(::updateLeg)
         openLegs.removeAll { it.end != null && it.settled }
         if (!isDecided) decideOutcome()
+        if (isDecided || legs.all { it.record.isDescribed }) described.resolve(Unit)
         if (isOnline) transmit()
         if (!hasEnded) show()
         membership.showLinks()
@@ -151,6 +166,14 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
         accept()
     }
 
+    /** Continues the call with the team that rings for its callee, which is an address. */
+    fun redirect(team: List<Record>) {
+        address = main.record.peer
+        legs = team.map(::newLeg)
+        main = legs.first()
+        openLegs += legs
+    }
+
     private fun newLeg(record: Record): Leg =
         Leg(record, media, phone.callWaiting, phone.joinable) { messages.pair }.also { record.call = this }
 
@@ -199,7 +222,8 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
         val properties =
             listOf(next, peerState, main, main.record.id, main.record.content, main.record.appearance, outcome) +
                 listOf(media.state, media.inputs, main.quality?.reason, main.peerHeld, main.bothJoinable, main.endsAt) +
-                listOf(membership.members.value, main.roster?.id, main.canAdd, main.room, media.silence)
+                listOf(membership.members.value, main.roster?.id, main.canAdd, main.room, media.silence) +
+                listOf(isCalleeOffline)
         if (properties == shownProperties) return
         shownProperties = properties
         val wasEngaged = isEngaged

@@ -168,13 +168,15 @@ internal class Membership(private val live: LiveCall, private val queries: Queri
         // The first leg of an open call gets no more rosters after its callee has refused.
         val roster = main.roster?.takeUnless { it.id.isEmpty() || (isUndecided && main.end != null) }
         val present = if (live.peerState == PeerState.RECONNECTING) MemberState.RECONNECTING else MemberState.CONNECTED
-        return roster?.members ?: live.legs.map { it.record }.mapNotNull {
+        val members = roster?.members ?: live.legs.map { it.record }.mapNotNull {
             when {
                 !it.isCaller || it.outcome is Outcome.Accepted -> it.asMember(present, main.peerInputs)
                 it.outcome == null && (it.opensCall || isUndecided) -> it.asMember(MemberState.RINGING)
                 else -> null
             }
         }
+        val address = live.shownAddress ?: return members
+        return members.take(1).map { it.copy(user = address) }
     }
 
     private companion object {

@@ -30,7 +30,7 @@ internal class Negotiation(
     private val link: Link,
     private val factory: MediaConnection.MemberFactory,
     private val microphone: MicrophoneWatcher,
-    private val opensEarly: Boolean,
+    private val mayOpenEarly: () -> Boolean,
     private val onError: (String, Exception) -> Unit,
 ) {
     private class Signal(val json: Json, val payload: Payload, val stream: Stream?)
@@ -77,7 +77,7 @@ internal class Negotiation(
     /** The signals in [tasks], by their senders. */
     private val waiting = mutableMapOf<String, MutableList<Signal>>()
 
-    private val user: String get() = loop.read { link.seat?.member?.user ?: call.peer }
+    private val user: String get() = loop.read { link.seat?.member?.user ?: live.main.record.peer }
     private val isOnHold: Boolean get() = loop.read { call.isHeld || (link.seat?.member?.isHeld ?: call.isPeerHeld) }
     private val isCallActive: Boolean get() = loop.read { live.state == CallState.ACTIVE }
     private val isCaller: Boolean get() = call.direction == Direction.OUTGOING
@@ -196,7 +196,7 @@ internal class Negotiation(
     }
 
     private suspend fun work() {
-        if (opensEarly) {
+        if (mayOpenEarly()) {
             offerWhileRinging()
             answerWhileAccepting()
         }
@@ -216,7 +216,7 @@ internal class Negotiation(
     /** Returns when the call is active, or this side is the callee. */
     private suspend fun offerWhileRinging() {
         waitUntil { isCallActive || !isCaller || live.earlyOffer.isWanted }
-        if (!loop.read { live.earlyOffer.isWanted }) return
+        if (!loop.read { live.earlyOffer.isWanted } || !mayOpenEarly()) return
         tryEarly {
             prepareDescription()
             val sdp = offer().await()
@@ -392,6 +392,10 @@ internal class Negotiation(
     /** Each offer may restart ICE, for which both sides need valid credentials. */
     private suspend fun MediaConnection.prepareDescription() {
         val next = retry(SECOND_MS, { true }) { call.iceConfiguration() }
+        if (loop.read { live.mustUseRelay } && !applied.relayOnly) {
+            applied = IceConfiguration(relayOnly = true)
+            setIceConfiguration(applied)
+        }
         if (next.servers.isNotEmpty() && next != applied) {
             setIceConfiguration(next)
             applied = next

@@ -61,7 +61,7 @@ internal class Phone(val session: Session, val limits: MessageLimits, val querie
     fun call(users: Set<String>, video: Boolean, open: Boolean = false, invite: () -> List<Record>): LiveCall {
         fun isFromUsers(offer: Record) = offer.peer in users && !offer.separate && !open
         val unanswered = all.find { call ->
-            val peers = call.legs.map { it.record.peer }.toSet()
+            val peers = call.address?.let(::setOf) ?: call.legs.map { it.record.peer }.toSet()
             val same = if (call.main.record.isCaller) peers == users else isFromUsers(call.main.record)
             val isUnanswered = call.answered.value == null && call.state != CallState.ENDING
             same && isUnanswered && call.main.record.opensCall == open

@@ -18,6 +18,7 @@ internal class Terms(
     val expireMs: Long,
     val noResponseMs: Long,
     private val opensCall: Boolean = false,
+    private val followsAddress: Boolean = false,
 ) {
     init {
         checkText("content", content, MAX_TEXT_BYTES)
@@ -26,20 +27,22 @@ internal class Terms(
         checkTimer("noResponseMs", noResponseMs)
     }
 
-    /** Returns the fields that a Send and an Add share, with a new key. */
-    fun body() = Json.of(
-        "key" to randomKey(),
+    /** Returns the fields that a Send and an Add share, with a new key unless one is given. */
+    fun body(key: String? = null) = Json.of(
+        "key" to (key ?: randomKey()),
         "content" to content,
         "timers" to Json.of("expireMs" to expireMs, "noResponseMs" to noResponseMs),
     )
 
-    fun sendBody(callee: String, group: Group?) = body() + Json.of(
+    fun sendBody(callee: String, group: Group?) = body(group?.address?.keys?.get(callee)) + Json.of(
         "callee" to callee,
         "channelId" to channelId,
         "video" to video,
         "group" to group?.id,
         "conference" to (group?.isOpen == true && !opensCall),
         "open" to opensCall,
+        "followsAddress" to (followsAddress && group == null),
+        "grant" to group?.address?.grant,
     )
 }
 
@@ -106,6 +109,16 @@ internal class Record(
     var group: Group? = null
     var call: LiveCall? = null
 
+    /** Called before the invitation fails because its callee is an address. */
+    var onAddress: ((Address) -> Unit)? = null
+
+    /** The media of the call must go through TURN. */
+    var relayOnly = false
+
+    /** Whether [relayOnly] is final, because the node has described the invitation or because it has ended. */
+    val isDescribed: Boolean get() = machine.hasEnded || hasView
+    private val hasView: Boolean get() = id.isNotEmpty() && expected == null
+
     /** The members of the group call into which the invitation leads. */
     var roster: Json? = null
     val opensCall = sendBody.boolean("open")
@@ -153,6 +166,7 @@ internal class Record(
 
     fun describe(view: View) {
         roster = roster ?: view.roster
+        if (view.relayOnly) relayOnly = true
         describe(view.appearance, view.separate || roster != null, view.interrupts)
     }
 

@@ -257,7 +257,7 @@ internal class Session(
         checkSleep()
         var login = Json.of("minVersion" to 1, "maxVersion" to 1, "user" to user, "device" to device) +
             Json.of("token" to token, "heartbeat" to true, "busy" to busy.remaining(), "groups" to allowsGroups) +
-            profile
+            Json.of("obeysRelayOnly" to true) + profile
         if (primary != null) login += Json.of("resume" to true)
         resumable?.let { last ->
             login += Json.of("resume" to true, "stamp" to last.stamp, "missedWelcomes" to missedWelcomes++)

@@ -47,8 +47,8 @@ public class WebRtcConnection @JvmOverloads constructor(
     private val senders = tracks.associateWith { connection.addTrack(it, listOf("ringfleet")) }
 
     override fun setIceConfiguration(configuration: IceConfiguration) {
-        if (iceServers.isNotEmpty()) return
-        settings.iceServers = configuration.servers.map(::serverOf)
+        if (iceServers.isNotEmpty() && configuration.servers.isNotEmpty()) return
+        settings.iceServers = iceServers.ifEmpty { configuration.servers }.map(::serverOf)
         settings.iceTransportsType = when {
             configuration.relayOnly -> PeerConnection.IceTransportsType.RELAY
             else -> PeerConnection.IceTransportsType.ALL
