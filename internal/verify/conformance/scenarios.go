@@ -7,6 +7,6 @@ import "slices"
 func scenarios() []scenario {
 	return slices.Concat(
 		faultScenarios, pushScenarios, phoneScenarios, sessionScenarios, invitationScenarios, callScenarios, userScenarios,
-		peopleScenarios, lastingScenarios, memberScenarios, stateScenarios(),
+		peopleScenarios, lastingScenarios, memberScenarios, directionScenarios, stateScenarios(),
 	)
 }

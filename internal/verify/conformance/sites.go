@@ -26,6 +26,7 @@ const (
 	singleDevice                    // the same with the device policy single
 	optionalQueries                 // the same with the activity in presence, and with messages without a call
 	manyCalls                       // the same with rates that let one user call another again and again
+	directed                        // the same with a TURN server, and with [direct] as the back end
 	shortGraces                     // one node without tokens that gives up a lost device after shortGrace
 	ownNode                         // one node that the scenario may kill
 	ownPair                         // a cluster of two that the scenario may kill
@@ -90,6 +91,7 @@ func newSites(binary string) (*sites, error) {
 	return s, errors.Join(
 		os.WriteFile(s.path("secret"), s.secret, 0o600),
 		os.WriteFile(s.path("gossip-key"), base64.StdEncoding.AppendEncode(nil, s.secret[:32]), 0o600),
+		os.WriteFile(s.path("hook-key"), base64.StdEncoding.AppendEncode([]byte("whsec_"), s.secret[:32]), 0o600),
 		os.WriteFile(s.path("links-key"), base64.StdEncoding.AppendEncode(nil, s.secret), 0o600),
 	)
 }
@@ -149,6 +151,8 @@ func (s *sites) start(ctx context.Context, kind siteKind) (at *site, err error) 
 		args = slices.Concat(args, s.pushAndHistory("queries.db"), []string{"--presence-activity", "--peer-messages"})
 	case manyCalls:
 		args = slices.Concat(args, s.pushAndHistory("many.db"), highRates)
+	case directed:
+		args = slices.Concat(args, s.pushAndHistory("directed.db"), s.backEndAndRelay())
 	case shortGraces:
 		at.secret, args = nil, []string{"--grace", shortGrace.String(), "--call-grace", shortGrace.String()}
 	case ownNode:

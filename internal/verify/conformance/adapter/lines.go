@@ -97,6 +97,7 @@ type Event struct {
 	RemainingMs float64             `json:"remainingMs,omitempty"`
 	Calls       []Listed            `json:"calls,omitempty"`
 	Next        string              `json:"next,omitempty"`
+	RelayOnly   bool                `json:"relayOnly,omitempty"`
 
 	// The fields of the events of clients, invitations and calls.
 	Ask         int     `json:"ask,omitempty"`

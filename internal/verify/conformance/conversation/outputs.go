@@ -26,7 +26,7 @@ var (
 	significantResults = []string{
 		"login", "logout", "send", "sendMessage", "online", "presence", "setDoNotDisturb", "doNotDisturb", "missedCalls",
 		"recentCalls", "registerPush", "unregisterPush", "ongoingCalls", "join", "add", "transfer",
-		"takeBack", "deleteCalls",
+		"takeBack", "deleteCalls", "iceConfiguration",
 	}
 )
 

@@ -276,6 +276,8 @@ func (a *app) request(ctx context.Context, c command, result *event) (err error)
 		}
 	case "ongoingCalls":
 		result.Calls, err = a.ongoingCalls(ctx)
+	case "iceConfiguration":
+		result.RelayOnly, err = a.relayOnly(ctx, c)
 	case "join":
 		err = a.join(ctx, c)
 	case "registerPush":

@@ -43,6 +43,16 @@ func (a *app) setMedia(c command) error {
 	return nil
 }
 
+// relayOnly runs the command iceConfiguration.
+func (a *app) relayOnly(ctx context.Context, c command) (bool, error) {
+	call, ok := a.find(c.Ref).(*client.Call)
+	if !ok {
+		return false, fmt.Errorf("%w: there is no call %q", errCommand, c.Ref)
+	}
+	configuration, err := call.ICEConfiguration(ctx)
+	return configuration.RelayOnly, err
+}
+
 // followChanges writes the events changed and peerJoined.
 func (a *app) followChanges(call *client.Call, ref string) {
 	joins := 0
