@@ -9445,7 +9445,9 @@ type CallGroup struct {
 	// The back end's tag of the call.
 	Tag string `protobuf:"bytes,13,opt,name=tag,proto3" json:"tag,omitempty"`
 	// The media of all members must go through TURN.
-	RelayOnly     bool `protobuf:"varint,20,opt,name=relay_only,json=relayOnly,proto3" json:"relay_only,omitempty"`
+	RelayOnly bool `protobuf:"varint,20,opt,name=relay_only,json=relayOnly,proto3" json:"relay_only,omitempty"`
+	// The back end has given a name or a picture to a user of the call.
+	Named         bool `protobuf:"varint,21,opt,name=named,proto3" json:"named,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9574,6 +9576,13 @@ func (x *CallGroup) GetTag() string {
 func (x *CallGroup) GetRelayOnly() bool {
 	if x != nil {
 		return x.RelayOnly
+	}
+	return false
+}
+
+func (x *CallGroup) GetNamed() bool {
+	if x != nil {
+		return x.Named
 	}
 	return false
 }
@@ -10992,7 +11001,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x03end\x18\x02 \x01(\v2\x19.ringfleet.peer.v1.LegEndR\x03end\x12\x12\n" +
 	"\x04stay\x18\x03 \x01(\x04R\x04stay\x12\x18\n" +
 	"\aremoved\x18\x04 \x01(\bR\aremoved\x12\x1c\n" +
-	"\teverybody\x18\x05 \x01(\bR\teverybody\"\xbc\x03\n" +
+	"\teverybody\x18\x05 \x01(\bR\teverybody\"\xd2\x03\n" +
 	"\tCallGroup\x12\x17\n" +
 	"\acall_id\x18\x01 \x01(\fR\x06callId\x12\x16\n" +
 	"\x06caller\x18\x02 \x01(\tR\x06caller\x12\x16\n" +
@@ -11011,7 +11020,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x06serial\x18\f \x01(\x04R\x06serial\x12\x10\n" +
 	"\x03tag\x18\r \x01(\tR\x03tag\x12\x1d\n" +
 	"\n" +
-	"relay_only\x18\x14 \x01(\bR\trelayOnly\"\xdc\x05\n" +
+	"relay_only\x18\x14 \x01(\bR\trelayOnly\x12\x14\n" +
+	"\x05named\x18\x15 \x01(\bR\x05named\"\xdc\x05\n" +
 	"\n" +
 	"CallMember\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x12\n" +

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/internal/wire/inspect"
@@ -298,7 +299,17 @@ func (g *guest) tell(ctx context.Context, member invitation.User, wait time.Dura
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	return g.call.agent.agents.config.Users.ExpectGuest(ctx, member, &g.terms, wait, g.ring())
+	return g.call.agent.agents.config.Users.ExpectGuest(ctx, member, g.namedTerms(), wait, g.ring())
+}
+
+// namedTerms returns the terms from which the members learn that the call has an alias, even if the guest declines.
+func (g *guest) namedTerms() *protocol.Terms {
+	terms := g.terms
+	named := protocol.Direction{Callee: g.call.timeLimits()[terms.Callee].direction.Callee}.OrNil()
+	if named != nil {
+		terms.Adds = ticket.Directed(&protocol.Call{Callee: terms.Callee, Adds: terms.Adds}, named).Adds
+	}
+	return &terms
 }
 
 // setWait tells several members at once how long to wait for the guest, and ignores their answers.

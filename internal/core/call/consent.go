@@ -34,6 +34,8 @@ type consent struct {
 	required bool                            // the deployment decides who may invite whom
 	outdated bool                            // the earlier answers do not let this leg join
 	renewed  bool                            // may-invite has allowed this leg to join
+
+	lacksAlias bool // see hideLogin
 }
 
 func pairOf(a, b invitation.User) [2]invitation.User { return [2]invitation.User{min(a, b), max(a, b)} }
@@ -78,7 +80,11 @@ func (l *leg) mustAskAbout(p *peer) bool {
 
 // consentAt returns when a leg with a seat asks about the users whom it has met; 0: never.
 func (l *leg) consentAt() Time {
-	if !l.stage.seated() || !l.may(standing.Describe) || !l.anyPeer(l.mustAskAbout) {
+	if !l.stage.seated() || !l.may(standing.Describe) {
+		return 0
+	}
+	seeksAlias := l.group.lacksAlias && l.anyPeer((*peer).seatKept)
+	if !seeksAlias && !l.anyPeer(l.mustAskAbout) {
 		return 0
 	}
 	return max(after(l.group.askedAt, checkAgain), 1)
@@ -115,7 +121,7 @@ func (l *leg) consentsToJoin(s *Step, known *ticket.Group, lastEnd *protocol.Cal
 		return m.Status == ticket.Seated && m.User != l.user() && !g.covers(l.user(), m.User)
 	}
 	answersHold := !g.outdated || g.renewed
-	if answersHold && !slices.ContainsFunc(known.Members, uncovered) {
+	if answersHold && !g.lacksAlias && !slices.ContainsFunc(known.Members, uncovered) {
 		return true
 	}
 	if s.Now >= after(g.askedAt, checkAgain) {
@@ -151,6 +157,7 @@ func (l *leg) askToEnter(s *Step, known *ticket.Group) {
 func (l *leg) consented(s *Step, c *Check, v Verdict) {
 	g := l.group
 	g.askedAt = 0
+	l.takeAnsweredRole(s, protocol.Role{Profile: v.Direction.OrZero().Callee})
 	switch {
 	case v.Permitted:
 		g.coverAll(l.user(), c.Call)

@@ -90,7 +90,7 @@ func (l *leg) enter(s *Step, known *ticket.Group, from standing.Origin, with sta
 	l.peers, l.link.viewDue = nil, true
 	l.own.Details = cmp.Or(l.own.Details, &Details{Video: g.Video, ChannelID: g.ChannelID})
 	l.takeRole(s, protocol.Role{RelayOnly: g.RelayOnly})
-	g.RelayOnly = l.role().RelayOnly
+	g.RelayOnly, g.Named = l.role().RelayOnly, g.Named || l.hasAlias()
 	l.adoptDetails(s)
 	l.learn(s, known)
 	l.changed()

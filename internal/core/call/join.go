@@ -277,7 +277,7 @@ func entryError(known *ticket.Group, mine *ticket.Member, sameLeg bool) invitati
 // join gives a joining leg its user's seat, or a new stay.
 func (l *leg) join(s *Step, mine *ticket.Member, e *Envelope) {
 	legID := l.own.LegID
-	l.takeRole(s, joinedRole(s, mine, e.Sync))
+	l.takeRoleFrom(s, mine, e.Sync)
 	if mine.Status == ticket.Seated {
 		l.inherit(s, e)
 		if mine.Heard && l.own.Source == Guessed { // the sender has only a ticket's sign of life, but it still has media

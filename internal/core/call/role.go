@@ -61,18 +61,43 @@ func (m *Sync) demandsRelay() bool {
 	return m.Own.Details != nil && m.Own.Details.RelayOnly
 }
 
-// joinedRole returns the role of a user who joins the call that a Sync describes. mine is that user's entry. A roster
-// keeps only a name, and does not say where it is from. So a name in a group that is not the login's stays.
-func joinedRole(s *Step, mine *ticket.Member, in *Sync) protocol.Role {
-	r := protocol.Role{Profile: in.Yours.Details.alias(), RelayOnly: in.demandsRelay()}
-	if in.Group != nil && mine.Name != s.Home.Profile().Name {
-		r.Profile = cmp.Or(r.Profile, invitation.Profile{Name: mine.Name})
+// hasAlias reports whether the other users see another profile than the login's.
+func (l *leg) hasAlias() bool { return l.role().Profile != invitation.Profile{} }
+
+// takeRoleFrom takes the role that the sender of a Sync knows for this leg's user. mine is that user's entry. The
+// sender knows no alias if the user has never been in the call, or if it has the user only from a roster.
+func (l *leg) takeRoleFrom(s *Step, mine *ticket.Member, in *Sync) {
+	l.takeRole(s, protocol.Role{Profile: in.Yours.Details.alias(), RelayOnly: in.demandsRelay()})
+	shown := cmp.Or(in.Yours.profile(), invitation.Profile{Name: mine.Name})
+	if in.Group != nil && in.Group.Named && shown != s.Home.Profile() {
+		l.hideLogin(s, shown)
 	}
-	return r
+}
+
+// hideLogin gives a stand-in to a leg of a group that may have lost its alias, and makes it ask may-invite. The
+// stand-in is what the others have seen so far, or else the user's id.
+func (l *leg) hideLogin(s *Step, shown invitation.Profile) {
+	if l.hasAlias() {
+		return
+	}
+	l.group.lacksAlias = l.group.required
+	l.takeRole(s, protocol.Role{Profile: cmp.Or(shown, invitation.Profile{Name: string(l.user())})})
+}
+
+// takeAnsweredRole is takeRole for an answer about a leg of a group. An alias in that answer replaces the stand-in.
+func (l *leg) takeAnsweredRole(s *Step, r protocol.Role) {
+	if l.group.lacksAlias && r.Profile != (invitation.Profile{}) {
+		l.directed = &protocol.Role{RelayOnly: l.role().RelayOnly}
+	} else {
+		r.Profile = invitation.Profile{} // the others know this user by a profile already
+	}
+	l.group.lacksAlias = false
+	l.takeRole(s, r)
 }
 
 // describeRole puts the leg's role into what its invitation to a further user carries.
 func (l *leg) describeRole(s *Step, known *ticket.Group) {
 	known.Members[0].Name = l.profile(s).Name
 	known.RelayOnly = known.RelayOnly || l.role().RelayOnly
+	known.Named = known.Named || l.hasAlias()
 }

@@ -138,7 +138,7 @@ func (l *leg) learn(s *Step, in *ticket.Group) {
 	g := l.group
 	l.adoptSerial(in.Serial)
 	l.learnGroupTag(in)
-	g.RelayOnly = g.RelayOnly || in.RelayOnly
+	g.RelayOnly, g.Named = g.RelayOnly || in.RelayOnly, g.Named || in.Named
 	startsEarlier := g.Started == 0 || in.Started < g.Started
 	if startsEarlier && in.Started != 0 {
 		g.Started = in.Started

@@ -52,9 +52,14 @@ func (l *leg) takeInvitationTag(s *Step) {
 	}
 }
 
-// recallTag takes the tag from a genuine ticket of a call of two that has expired. t may be nil.
+// recallTag takes the tag from a genuine ticket that gives no seat to a leg of a call of two. It has expired, or the
+// call has become a group, which the device does not report. t may be nil.
 func (l *leg) recallTag(t *ticket.Ticket) {
-	if t != nil && l.fits(t) {
+	switch {
+	case t == nil:
+	case t.Group != nil && t.Group.ID == l.id && t.Group.Began(l.link.peer):
+		l.identity.Tag = cmp.Or(l.identity.Tag, t.Group.Tag)
+	case l.fits(t):
 		l.identity.Tag = cmp.Or(l.identity.Tag, t.Identity.Tag)
 	}
 }

@@ -151,10 +151,10 @@ func (l *leg) redeem(s *Step, text string) {
 		l.recallTag(t)
 		return
 	case t != nil:
-		l.keepUnproven(t, true)
+		l.keepUnproven(s, t, true)
 		return
 	default:
-		l.keepUnproven(ticket.Unverified(text), false)
+		l.keepUnproven(s, ticket.Unverified(text), false)
 		return
 	}
 	o := &l.own

@@ -33,11 +33,14 @@ type unproven struct {
 }
 
 // keepUnproven notes a ticket that gives the leg no seat. t may be nil.
-func (l *leg) keepUnproven(t *ticket.Ticket, signed bool) {
+func (l *leg) keepUnproven(s *Step, t *ticket.Ticket, signed bool) {
 	if t == nil || t.Group == nil || len(t.Group.Members) == 0 {
 		return
 	}
 	l.group.unproven = &unproven{roster: withDetails(t.Group, t.Talk), signed: signed}
+	if t.Roles.Own.Profile != (invitation.Profile{}) { // a device that forges this only hides its own name
+		l.hideLogin(s, invitation.Profile{})
+	}
 	l.resume(&t.Group.Members[0]) // this only names the stay and the leg, so that events and messages continue
 }
 
@@ -65,6 +68,7 @@ func (l *leg) recoverSeat(s *Step, mine *ticket.Member, e *Envelope) {
 		}
 		return
 	}
+	l.takeRoleFrom(s, mine, e.Sync)
 	l.resume(mine)
 	l.trust.proof = matched
 	l.enter(s, withDetails(&e.Sync.Group.Group, e.Sync.Own.Talk), standing.Members, standing.Known)
@@ -160,15 +164,16 @@ func (l *leg) askInProgress(s *Step, user invitation.User) {
 
 // checkedInProgress handles the answer to askInProgress. The other leg gets its seat when it repeats its question.
 func (l *leg) checkedInProgress(s *Step, c *Check, v Verdict) {
-	u, user := l.group.unproven, c.Callee
+	u, user, side := l.group.unproven, c.Callee, invitation.Caller
 	if user == l.user() {
-		user = c.Caller
+		user, side = c.Caller, invitation.Callee
 	}
 	if u == nil || u.asked[user] == 0 {
 		return
 	}
 	u.answers[user] = v
 	if v.Permitted {
+		l.takeAnsweredRole(s, v.Direction.Role(side))
 		l.group.coverAll(c.Callee, c.Call)
 		return
 	}

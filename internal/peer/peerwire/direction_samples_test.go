@@ -48,6 +48,13 @@ func init() {
 			}},
 		}},
 	}
+	samples["call_sync_named"] = sample{peerwire.KindCall, &call.Envelope{From: aliceHome, To: bobHome, Sync: &call.Sync{
+		ID: sampleID, Side: invitation.Callee, Own: call.Seat{Occupant: call.Occupant{LegID: 7}},
+		Group: &call.GroupSync{Group: ticket.Group{
+			Charter: ticket.Charter{ID: sampleID, Caller: "alice", Named: true},
+			Members: []ticket.Member{{User: "bob"}},
+		}},
+	}}}
 	eventSamples["addressed"] = &protocol.Undelivered{Event: protocol.Event{
 		Kind: invitation.EventEnded, ID: sampleID, Caller: "alice", Address: "support",
 	}}

@@ -16,7 +16,7 @@ import (
 func groupMessage(g *ticket.Group) *peerpb.CallGroup {
 	p := &peerpb.CallGroup{
 		CallId: idBytes(g.ID), Caller: string(g.Caller), Callee: string(g.Callee), StartedMs: g.Started, Video: g.Video,
-		RelayOnly: g.RelayOnly,
+		RelayOnly: g.RelayOnly, Named: g.Named,
 		ChannelId: g.ChannelID, Detailed: g.Detailed, Earlier: tallyMessage(g.Earlier), Rebuilt: g.Rebuilt,
 		Observations: []byte(g.Observations), Serial: g.Serial, Tag: g.Tag,
 	}
@@ -61,7 +61,7 @@ func groupOf(p *peerpb.CallGroup) (ticket.Group, error) {
 	g := ticket.Group{Charter: ticket.Charter{
 		ID: id, Caller: invitation.User(p.GetCaller()), Callee: invitation.User(p.GetCallee()), Started: p.GetStartedMs(),
 		Video: p.GetVideo(), ChannelID: p.GetChannelId(), Serial: p.GetSerial(), Tag: p.GetTag(),
-		RelayOnly: p.GetRelayOnly(),
+		RelayOnly: p.GetRelayOnly(), Named: p.GetNamed(),
 	}}
 	g.Detailed, g.Earlier = p.GetDetailed(), tallyOf(p.GetEarlier())
 	g.Rebuilt, g.Observations = p.GetRebuilt(), string(p.GetObservations())

@@ -50,6 +50,7 @@ type Charter struct {
 	ChannelID      string
 	Serial         uint64 // see [protocol.Event.Serial]
 	RelayOnly      bool   // see [invitation.Decision.RelayOnly]
+	Named          bool   // may-invite has given an alias to a user of the call
 	Tag            string // see [invitation.Decision.Tag]
 }
 

@@ -21,7 +21,7 @@ func (m *Member) trim(seated *int) {
 // appendTo leaves out Heard, which is soon outdated.
 func (g *Group) appendTo(b []byte) []byte {
 	b = appendTexts(b, string(g.ID[:]), string(g.Caller), string(g.Callee), g.ChannelID)
-	b = appendNumbers(b, g.Started, bit(g.Video)|bit(g.RelayOnly)<<1, uint64(len(g.Members)))
+	b = appendNumbers(b, g.Started, bit(g.Video)|bit(g.RelayOnly)<<1|bit(g.Named)<<2, uint64(len(g.Members)))
 	seated := 0
 	for _, m := range g.Members {
 		m.trim(&seated)
@@ -38,7 +38,7 @@ func (r *reader) group() *Group {
 	g.Caller, g.Callee, g.ChannelID = invitation.User(r.text()), invitation.User(r.text()), r.text()
 	g.Started = r.number()
 	flags := r.number()
-	g.Video, g.RelayOnly = flags&1 != 0, flags&2 != 0
+	g.Video, g.RelayOnly, g.Named = flags&1 != 0, flags&2 != 0, flags&4 != 0
 	seated := 0
 	n := r.number()
 	r.failed = r.failed || n > invitation.MaxRoster // a device can write a ticket that is read without its signature

@@ -57,16 +57,17 @@ func Directed(send *protocol.Call, direction *protocol.Direction) *protocol.Call
 	return &directed
 }
 
-// directed returns the addition a, whose group is g, with the sender's name and the relay of a direction.
+// directed returns the addition a, whose group is g, with what a direction changes for the whole call.
 func (g *Group) directed(a *protocol.Addition, callee invitation.User, d *protocol.Direction) *protocol.Addition {
 	name := g.Members[0].Name
 	if d.Caller != (invitation.Profile{}) {
 		name = d.Caller.Name
 	}
-	if name == g.Members[0].Name && d.RelayOnly == g.RelayOnly {
+	named := g.Named || cmp.Or(d.Caller, d.Callee) != invitation.Profile{}
+	if name == g.Members[0].Name && d.RelayOnly == g.RelayOnly && named == g.Named {
 		return a
 	}
-	g.Members[0].Name, g.RelayOnly = name, d.RelayOnly
+	g.Members[0].Name, g.RelayOnly, g.Named = name, d.RelayOnly, named
 	directed := *a
 	directed.Roster, directed.Seats = g.Roster(callee), g.seats()
 	return &directed
