@@ -108,6 +108,7 @@ func (c *call) enter() {
 	}
 	w.chronicle.Legs = append(w.chronicle.Legs, c.leg)
 	c.app.person.lastCall = c
+	c.askForServers()
 	c.app.trace("is in the call %s", c.id)
 }
 
@@ -153,7 +154,7 @@ func (w *world) lookAtRosters() {
 	}
 	for _, c := range w.activeCalls() {
 		holds, _ := c.Held()
-		look := judge.Look{Leg: c.leg, At: w.now(), Holds: holds, Members: c.roster()}
+		look := judge.Look{Leg: c.leg, At: w.now(), Holds: holds, Members: c.roster(), Profiles: c.profiles()}
 		w.chronicle.Looks = append(w.chronicle.Looks, look)
 	}
 }

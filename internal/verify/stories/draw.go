@@ -114,6 +114,7 @@ func Draw(seed uint64) Story {
 	if a.chance(abandoned) {
 		a.abandon()
 	}
+	a.story.drawDirections(seed)
 	a.story.sortSteps()
 	return a.story
 }

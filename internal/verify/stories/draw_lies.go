@@ -26,6 +26,7 @@ func DrawLies(seed uint64) Story {
 	}
 	a.lie()
 	a.pass(10 * time.Second)
+	a.story.drawDirections(seed)
 	a.story.sortSteps()
 	return a.story
 }

@@ -45,6 +45,7 @@ func DrawRings(seed uint64) Story {
 	if a.keeper != "" && a.chance(70) {
 		a.replayTicket()
 	}
+	a.story.drawDirections(seed)
 	a.story.sortSteps()
 	return a.story
 }

@@ -37,6 +37,7 @@ func (w *world) finish() {
 	w.awaitRecords()
 	w.probeEverybody()
 	w.readRecords()
+	w.searchFrames()
 	w.chronicle.Bills = w.storeBills()
 	w.chronicle.Backlog = w.countBacklog()
 	w.endRingsOfBackEnd()

@@ -72,6 +72,7 @@ func (w *world) decide(q judge.Question) map[string]any {
 	if w.story.Tags {
 		answer["tag"] = judge.TagFor(q)
 	}
+	w.story.direct(q, answer)
 	return answer
 }
 
@@ -80,7 +81,7 @@ func (w *world) noteUnanswered(q judge.Question) {
 	if _, repeats := w.returnsAsked[q.Invitation]; q.Returned && !repeats {
 		w.returnsAsked[q.Invitation] = w.now()
 	}
-	if r := w.ringAskedAbout(q); r != nil {
+	for _, r := range w.ringsAskedAbout(q) {
 		r.asked, r.Undecided = q.Invitation, true
 	}
 }
@@ -91,22 +92,37 @@ func (w *world) noteAnswered(q judge.Question) {
 	if q.Returned {
 		w.noteReturn(q.Invitation, q.Caller, q.Callee)
 	}
-	r := w.ringAskedAbout(q)
-	if r == nil {
-		return
-	}
-	r.asked, r.decided = q.Invitation, true
-	if r.Undecided {
-		r.At, r.Undecided = w.now(), false
+	for _, r := range w.ringsAskedAbout(q) {
+		r.asked, r.decided = q.Invitation, true
+		if r.Address != "" {
+			r.Dialed = q.Invitation
+		}
+		if r.Undecided {
+			r.At, r.Undecided = w.now(), false
+		}
 	}
 }
 
-// ringAskedAbout returns the ring that cannot begin without the answer to a question, or nil.
+// ringsAskedAbout returns the rings that cannot begin without the answer to a question. An address can have several.
+func (w *world) ringsAskedAbout(q judge.Question) (rings []*ring) {
+	callees := judge.UsersAt(q.Callee)
+	if callees == nil {
+		callees = []string{q.Callee}
+	}
+	for _, q.Callee = range callees {
+		if r := w.ringAskedAbout(q); r != nil {
+			rings = append(rings, r)
+		}
+	}
+	return rings
+}
+
+// ringAskedAbout is ringsAskedAbout for a question about a user. It may return nil.
 func (w *world) ringAskedAbout(q judge.Question) *ring {
 	if q.Entering || q.InProgress || q.Purpose == "meet" {
 		return nil
 	}
-	isNamed := func(r *ring) bool { return r.asked == q.Invitation }
+	isNamed := func(r *ring) bool { return r.asked == q.Invitation && r.Callee == q.Callee }
 	i := slices.IndexFunc(w.rings, isNamed)
 	switch {
 	case i >= 0 && w.rings[i].decided:

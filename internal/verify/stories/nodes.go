@@ -107,6 +107,9 @@ func (p *process) configure(config *ringfleet.Config) {
 	if w.story.LowLimits {
 		config.Limits = lowLimits
 	}
+	if w.story.Relay {
+		config.TURN = unusedTURN
+	}
 	w.connectBackEnd(config, p)
 	w.connectPushes(config, p)
 	switch {

@@ -66,7 +66,7 @@ func (p *person) newApp(device string, pushed *push.Payload) *app {
 		User:    invitation.User(p.user),
 		Device:  invitation.Device(device),
 		Groups:  true,
-		Profile: invitation.Profile{Name: judge.NameOf(p.user)},
+		Profile: invitation.Profile(judge.LoginOf(p.user)),
 		OnCall:  func(c *client.Call) { w.post(func() { a.rings(c) }) },
 		OnEvent: a.onEvent,
 

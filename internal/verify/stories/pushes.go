@@ -63,6 +63,7 @@ func (s pushService) Send(ctx context.Context, _ push.Registration, p push.Paylo
 		w.trace("node %s pushes %+v", machine.name, sent)
 		w.chronicle.Pushes = append(w.chronicle.Pushes, sent)
 		w.nameAdd(sent)
+		w.searchPush(p)
 		w.people[sent.Callee].receivePush(p)
 	})
 	return provider.Verdict{Action: provider.Delivered, Status: http.StatusOK}

@@ -2,6 +2,7 @@ package stories
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"slices"
 
@@ -55,7 +56,9 @@ func resultOf(answer client.Answer, err error) string {
 // that call instead of a new one.
 func (a *app) canDial(callees []string) bool {
 	for _, c := range a.calls {
-		if !c.ended && c.leg == nil && slices.Contains(callees, string(c.Peer())) {
+		peers := append(judge.UsersAt(string(c.Peer())), string(c.Peer()))
+		isCallee := func(user string) bool { return slices.Contains(callees, user) }
+		if !c.ended && c.leg == nil && slices.ContainsFunc(peers, isCallee) {
 			return false
 		}
 	}
@@ -66,6 +69,10 @@ func (a *app) canDial(callees []string) bool {
 }
 
 func (a *app) dial(s Step) {
+	if a.world.story.Addresses {
+		a.dialTeam(s)
+		return
+	}
 	if !a.canDial(s.Args) {
 		return
 	}
@@ -91,17 +98,26 @@ func (a *app) dialSeveral(s Step, open bool) {
 		return
 	}
 	w, options := a.world, a.dialOptions()
+	var address string
+	if w.story.Addresses && !open {
+		address = judge.AddressOf(s.Args...)
+	}
 	var rings []*ring
 	var callees []invitation.User
 	for _, callee := range s.Args {
 		r := w.newRing(a.person.user, callee)
-		r.Open, r.adds, r.Team = open, open, !open
+		r.Open, r.adds, r.Team, r.Address = open, open, !open, address
 		rings = append(rings, r)
 		callees = append(callees, invitation.User(callee))
 	}
 	dial := a.client.CallTeam
-	if open {
+	switch {
+	case open:
 		dial = a.client.CallOpen
+	case address != "":
+		dial = func(ctx context.Context, _ []invitation.User, options client.CallOptions) (*client.Call, error) {
+			return a.client.Call(ctx, invitation.User(address), options)
+		}
 	}
 	w.background.Go(func() {
 		sdk, err := dial(w.ctx, callees, options)
@@ -111,6 +127,7 @@ func (a *app) dialSeveral(s Step, open bool) {
 			}
 			return
 		}
+		screen := string(sdk.Peer())
 		for _, l := range sdk.Invitations() {
 			r := rings[slices.Index(callees, l.Callee())]
 			if l.State() == invitation.LocalIdle {
@@ -118,7 +135,7 @@ func (a *app) dialSeveral(s Step, open bool) {
 				w.endRing(r, "rejected")
 				continue
 			}
-			w.post(func() { r.from, r.Sent = a.watch(sdk), l.ID().String() })
+			w.post(func() { r.from, r.Sent, r.Screen = a.watch(sdk), l.ID().String(), screen })
 			w.background.Go(func() {
 				err := l.Wait(w.ctx)
 				w.endRing(r, resultOf(client.Answer{Reason: l.Reason()}, err))

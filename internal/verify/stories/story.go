@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/ringfleet/ringfleet/internal/verify/stories/judge"
 )
 
 // The users. May-invite keeps ben and eve apart. zoe only dials to find out whether somebody is busy.
@@ -48,6 +50,10 @@ type Story struct {
 
 	LowLimits bool // each user but zoe may begin two calls at once, and one a minute
 	Tags      bool // may-invite gives each call a tag
+
+	Aliases   judge.Aliases // that may-invite gives to the users of each call
+	Relay     bool          // may-invite demands the relay for each call
+	Addresses bool          // the apps dial addresses, and may-invite refuses a call to a user or a team
 }
 
 // Step is one thing that somebody does. A step that is impossible at its time does nothing.
@@ -80,6 +86,15 @@ func (s Story) String() string {
 	}
 	if s.Tags {
 		text.WriteString(" tags=true")
+	}
+	if s.Aliases != "" {
+		text.WriteString(" aliases=" + string(s.Aliases))
+	}
+	if s.Relay {
+		text.WriteString(" relay=true")
+	}
+	if s.Addresses {
+		text.WriteString(" addresses=true")
 	}
 	if s.Lies {
 		text.WriteString(" lies=true")
@@ -139,6 +154,12 @@ func (s *Story) parseSettings(words []string) (err error) {
 			s.LowLimits, err = strconv.ParseBool(value)
 		case "tags":
 			s.Tags, err = strconv.ParseBool(value)
+		case "aliases":
+			s.Aliases, err = judge.Aliases(value), oneOf(value, "names", "pictures", "both")
+		case "relay":
+			s.Relay, err = strconv.ParseBool(value)
+		case "addresses":
+			s.Addresses, err = strconv.ParseBool(value)
 		case "lies":
 			s.Lies, err = strconv.ParseBool(value)
 		case "twin":

@@ -71,6 +71,7 @@ func Play(t *testing.T, story Story, trace bool) *judge.Chronicle {
 		Desk:         story.Desk,
 		LowLimits:    story.LowLimits,
 		Tags:         story.Tags,
+		Aliases:      story.Aliases,
 		Lies:         story.Lies,
 		Apart:        [2]string{ben, eve},
 	}

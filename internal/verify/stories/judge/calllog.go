@@ -247,7 +247,9 @@ func (t *trial) checkMembers(legs []*Leg) {
 		case t.troubles().touches(t.spanOf(call)):
 			t.leaveOpen(s, nodeFault) // a lost node may take an invitation's record or a stay's start with it
 		default:
-			t.expect(s, named[other] == NameOf(other), "%s's record names %v, but not %s by name", user, named, other)
+			name, isNamed := named[other]
+			t.expect(s, isNamed && name == t.shownProfile(other).Name,
+				"%s's record names %v, but not %s by name", user, named, other)
 		}
 	}
 }

@@ -69,6 +69,7 @@ type Chronicle struct {
 	Desk         string        // the user whose apps have call waiting
 	LowLimits    bool          // the users have [LowBurst] and [LowInterval]
 	Tags         bool          // may-invite answers with [TagFor]
+	Aliases      Aliases       // that may-invite gives to the users of each call
 	OldTickets   []OldTicket   // that modified apps have shown
 	Lies         bool          // modified apps use their keys again, and show old tickets
 	LastStep     Time          // of the story; what follows only ends the calls
@@ -86,6 +87,9 @@ type Chronicle struct {
 	Faults    []*Fault
 	Looks     []Look
 	Questions []Question
+
+	Disclosures []Disclosure // only with Aliases
+	ICEAnswers  []ICEAnswer  // only if may-invite demands the relay
 
 	StoreOutages []*Span
 	HookOutages  []Span // the times in which may-invite has failed or hung
@@ -187,6 +191,10 @@ type Ring struct {
 	Undecided bool
 	Requested Time // when the caller has asked for the ring
 	Looks     []RingLook
+
+	Address string // that the caller has dialed; "": the callee's own id
+	Dialed  string // with Address: the invitation in the question about it
+	Screen  string // with Address: whom the caller's app has shown as its peer before the answer
 }
 
 // RingLook is whom the callee's app showed as the members of a call while it rang.
@@ -262,10 +270,11 @@ type Fault struct {
 
 // Look is what an app showed about its call at one moment.
 type Look struct {
-	Leg     *Leg
-	At      Time
-	Holds   bool
-	Members map[string]Member
+	Leg      *Leg
+	At       Time
+	Holds    bool
+	Members  map[string]Member
+	Profiles map[string]Profile // of the members who are connected
 }
 
 // Member is another user as an app shows it.
@@ -306,6 +315,8 @@ type Event struct {
 	CallID            string   `json:"call_id"`
 	Caller            string   `json:"caller"`
 	Callee            string   `json:"callee"`
+	Address           string   `json:"address"`
+	Group             string   `json:"group"`
 	Outcome           string   `json:"outcome"`
 	State             string   `json:"state"`
 	Member            string   `json:"member"`

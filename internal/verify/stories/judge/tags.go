@@ -15,14 +15,14 @@ func (q Question) call() string {
 	return q.Invitation
 }
 
-// extendsCall reports whether a question is about a further ring of a call that a node knows.
-func (q Question) extendsCall() bool {
+// ExtendsCall reports whether a question is about a further ring of a call that a node knows.
+func (q Question) ExtendsCall() bool {
 	return q.Call != nil && q.Purpose != "call" && !q.InProgress
 }
 
 // TagFor returns the tag in may-invite's answer. The answer about a further ring has a wrong tag, which must not win.
 func TagFor(q Question) string {
-	if q.extendsCall() {
+	if q.ExtendsCall() {
 		return "too late"
 	}
 	return tagOf(q.call())
@@ -32,11 +32,23 @@ func (t *trial) checkTags() {
 	if !t.Tags {
 		return
 	}
+	dialedAs := map[string]string{} // by invitation, the id in the question about its address
+	for _, e := range t.Events {
+		if e.Address != "" { // an app that has crashed has not shown the id of its invitation
+			dialedAs[e.Invitation] = e.Group
+		}
+	}
+	for _, r := range t.Rings {
+		if r.Dialed != "" && r.Sent != "" {
+			dialedAs[r.Sent] = r.Dialed
+		}
+	}
 	check := func(what, call, tag string) {
-		t.expect(subject{check: Tagged, call: call}, tag == tagOf(call), "%s has the tag %q, not %q", what, tag, tagOf(call))
+		want := tagOf(cmp.Or(dialedAs[call], call))
+		t.expect(subject{check: Tagged, call: call}, tag == want, "%s has the tag %q, not %q", what, tag, want)
 	}
 	for _, q := range t.Questions {
-		if q.extendsCall() {
+		if q.ExtendsCall() {
 			check("the question about "+q.Callee, q.call(), q.Tag)
 		}
 	}

@@ -38,6 +38,9 @@ const (
 	MediaTime   Check = "time with media"
 	NoMedia     Check = "no_media"
 	Tagged      Check = "tags"
+	Named       Check = "names"
+	Relayed     Check = "relay"
+	Addressed   Check = "addresses"
 	SameAsPair  Check = "declined add"
 )
 
@@ -45,7 +48,7 @@ const (
 var Checks = []Check{
 	Busy, Answer, RingLasts, RingShows, RingEnds, Return, Consent, Join, Roster, EndCause, NotAlone, Obeyed, Released,
 	AppTalk, History, CallLog, Missed, Members, Pushed, CallEnded, MemberLeft, Billed, Estimate, Unconfirmed, Media,
-	MediaTime, NoMedia, Tagged, SameAsPair,
+	MediaTime, NoMedia, Tagged, Named, Relayed, Addressed, SameAsPair,
 }
 
 // Ruling is the result of one check for one call. For the checks of rings, each ring is a call.
@@ -102,10 +105,13 @@ type trial struct {
 	Verdict
 }
 
-// Judge runs all checks but SameAsPair, which [Compare] runs. In a story with lies it checks only the bills.
+// Judge runs all checks but SameAsPair, which [Compare] runs. In a story with lies it checks only the bills, the
+// names and the relay.
 func Judge(c *Chronicle) Verdict {
 	t := &trial{Chronicle: c}
 	t.checkStrayBills()
+	t.checkNames()
+	t.checkRelay()
 	if c.Lies {
 		t.checkLiars()
 		return t.Verdict
@@ -163,6 +169,7 @@ func (t *trial) checkRing(r *Ring) {
 		t.checkMarked(r)
 		t.checkMissed(r)
 		t.checkPushes(r)
+		t.checkAddress(r)
 	}
 }
 
