@@ -344,6 +344,8 @@ func (b *branch) end() CallEnd {
 		by, end.Text = invitation.Callee, a.Response
 	case a.Outcome == invitation.Canceled && (b.inv.local != nil || !elsewhere):
 		by = invitation.Caller
+	case b.call.hungUp && b.inv.local != nil && b.inv.local.address != nil: // it was hung up before its team could ring
+		by = invitation.Caller
 	default:
 		by = 0
 	}

@@ -44,7 +44,7 @@ func (c *Client) Call(ctx context.Context, callee invitation.User, options CallO
 		_, err = c.awaitAnswer(ctx, w)
 	}
 	if err != nil {
-		err = call.followAddress(ctx, l, options, err)
+		call, err = call.followAddress(ctx, l, options, err)
 	}
 	return call.afterSend(ctx, err)
 }
@@ -202,6 +202,11 @@ func (p *phone) callWith(users []invitation.User, video bool) *Call {
 			return call
 		}
 	}
+	return p.acceptFrom(users, video)
+}
+
+// acceptFrom accepts and returns a call that rings here and is from one of these users. It returns nil if there is none.
+func (p *phone) acceptFrom(users []invitation.User, video bool) *Call {
 	for inv := p.c.live.first; inv != nil; inv = inv.next {
 		if inv.remote == nil || inv.separate() || !inv.unanswered() || !slices.Contains(users, inv.peer) {
 			continue

@@ -20,26 +20,33 @@ func (l *LocalInvitation) noteAddress(a *protocol.Address, awaited bool) {
 	}
 }
 
-// followAddress calls the team of an address. It returns the error of the rejected invitation if there is no such team.
+// followAddress calls the team of an address, or accepts the call of one of its users that rings here. It returns the
+// call that goes on, with the error of the rejected invitation if there is no such team.
 func (call *Call) followAddress(
 	ctx context.Context,
 	dialed *LocalInvitation,
 	options CallOptions,
 	rejection error,
-) error {
+) (*Call, error) {
 	c := call.c
 	c.mu.Lock()
 	first := call.main
 	if dialed.address == nil || first.inv != &dialed.common {
 		c.unlockAndFlush()
-		return rejection
+		return call, rejection
 	}
 	givenUp := call.hungUp || call.crossing != nil || c.sessionError() != nil
 	if givenUp {
 		dialed.branch = first
 		c.followInvitation(&dialed.common)
-		c.unlockAndFlush()
-		return rejection
+		defer c.unlockAndFlush()
+		return call, c.sessionError() // the node has allowed the call, so its rejection is no error
+	}
+	if crossing := call.phone().acceptFrom(dialed.address.Callees, options.Video); crossing != nil {
+		defer c.unlockAndFlush()
+		dialed.branch = first
+		c.followInvitation(&dialed.common)
+		return crossing, nil
 	}
 	g := c.newTeam(dialed.address.Callees, options)
 	g.name, g.grant, g.sent = dialed.address.Group, dialed.address.Grant, true
@@ -55,7 +62,7 @@ func (call *Call) followAddress(
 	first.leg.Owner = nil
 	first.leg.NotAccepted(s)
 	p.apply(s)
-	return g.send(ctx, slices.Clone(g.members))
+	return call, g.send(ctx, slices.Clone(g.members))
 }
 
 // showsAddress reports whether the app sees the address instead of the users who ring for it.
