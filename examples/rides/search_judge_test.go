@@ -175,9 +175,10 @@ func (w *world) judge(t *testing.T, seen map[string]int) {
 
 // gaveWay reports whether a ring has ended because another call of the same phone was answered.
 func (w *world) gaveWay(ring *leg) bool {
-	isAnswered := func(l *leg) bool { return l.user == ring.user && l.answered.Sub(ring.ended).Abs() <= endTime }
-	for _, legs := range w.legs {
-		if ring.answered.IsZero() && slices.ContainsFunc(legs, isAnswered) {
+	inSamePhone := func(l *leg) bool { return l.user == ring.user }
+	isAnswered := func(l *leg) bool { return l.answered.Sub(ring.ended).Abs() <= endTime }
+	for _, legs := range w.legs { // the callee's leg has the time, because a caller's dial can return after the answer
+		if ring.answered.IsZero() && slices.ContainsFunc(legs, inSamePhone) && slices.ContainsFunc(legs, isAnswered) {
 			return true
 		}
 	}
