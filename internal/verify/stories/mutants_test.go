@@ -55,17 +55,17 @@ var mutants = []mutant{
 		Old:  `weight(!t.Estimated, ExactScore) +`,
 		New:  `weight(!t.Estimated, 1000*ExactScore) +`,
 	}},
-	{"a ticket has no alias", 1, judge.Named, edits.Edit{
+	{"a ticket has no alias", 10, judge.Named, edits.Edit{
 		File: root + "internal/core/call/ticket.go",
 		Old:  `l.takeRole(s, t.Roles.Own)`,
 		New:  `l.takeRole(s, protocol.Role{RelayOnly: t.Roles.Own.RelayOnly})`,
 	}},
-	{"a move loses the demand for the relay", 1, judge.Relayed, edits.Edit{
+	{"a move loses the demand for the relay", 19, judge.Relayed, edits.Edit{
 		File: root + "client/join.go",
 		Old:  `b.inv.relayOnly = o.RelayOnly`,
 		New:  `b.inv.relayOnly = false`,
 	}},
-	{"the caller's screen shows a user of an address", 1, judge.Addressed, edits.Edit{
+	{"the caller's screen shows a user of an address", 2, judge.Addressed, edits.Edit{
 		File: root + "client/redirect.go",
 		Old:  `return call.address != "" &&`,
 		New:  `return call.address == "+" &&`,
