@@ -35,15 +35,6 @@ type leg struct {
 	user                   invitation.User
 	began, answered, ended time.Time
 	end                    client.CallEnd
-	outcome                invitation.Outcome
-}
-
-// isEndedByBackEnd reports whether the end looks like EndCalls. A caller's own hang-up of a ring looks the same.
-func (l *leg) isEndedByBackEnd() bool {
-	if l.end.Reason == invitation.CallHungUp {
-		return l.end.By == client.ByServer
-	}
-	return l.call.Side() == invitation.Caller && l.outcome == invitation.Canceled
 }
 
 // A fault disturbs the phone of one user, or all phones if user is "".
@@ -60,7 +51,6 @@ type records struct {
 	orders         map[string][]string
 	legs           map[string][]*leg
 	stopped        map[string]time.Time // the calls that have failed with ENDED_BY_BACK_END
-	hungUp         map[string]bool
 	billedCalls    map[string]string    // by the id of the bill
 	cancelBegan    map[string]time.Time // by trip
 	cancelReturned map[string]time.Time
@@ -70,7 +60,7 @@ type records struct {
 func newRecords() records {
 	return records{
 		orders: map[string][]string{}, legs: map[string][]*leg{}, stopped: map[string]time.Time{},
-		hungUp: map[string]bool{}, billedCalls: map[string]string{},
+		billedCalls: map[string]string{},
 		cancelBegan: map[string]time.Time{}, cancelReturned: map[string]time.Time{},
 	}
 }
@@ -110,15 +100,6 @@ func (r *records) addLeg(user invitation.User, c *client.Call) (added *leg) {
 		}
 	})
 	return added
-}
-
-// hangUp ends all calls of a phone.
-func (r *records) hangUp(p *phone) {
-	for _, c := range p.Calls() {
-		channel := c.ChannelID()
-		r.record(func() { r.hungUp[channel] = true })
-		c.HangUp("")
-	}
 }
 
 func (r *records) addFault(user invitation.User, from time.Time) {
@@ -165,24 +146,12 @@ func (w *world) judge(t *testing.T, seen map[string]int) {
 	for channel, legs := range w.legs {
 		for _, l := range legs {
 			w.judgeEnd(t, channel, l, seen)
-			if l.isEndedByBackEnd() && !w.hungUp[channel] && !w.gaveWay(l) {
+			if l.end.By == client.ByServer && l.end.Reason == invitation.CallHungUp {
 				w.judgeCause(t, channel, l.ended)
 			}
 		}
 	}
 	w.judgeBills(t, seen)
-}
-
-// gaveWay reports whether a ring has ended because another call of the same phone was answered.
-func (w *world) gaveWay(ring *leg) bool {
-	inSamePhone := func(l *leg) bool { return l.user == ring.user }
-	isAnswered := func(l *leg) bool { return l.answered.Sub(ring.ended).Abs() <= endTime }
-	for _, legs := range w.legs { // the callee's leg has the time, because a caller's dial can return after the answer
-		if ring.answered.IsZero() && slices.ContainsFunc(legs, inSamePhone) && slices.ContainsFunc(legs, isAnswered) {
-			return true
-		}
-	}
-	return false
 }
 
 // judgeCause checks that the back end has ended only a call of a canceled trip.

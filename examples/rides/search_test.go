@@ -177,7 +177,7 @@ func (w *world) watch(user invitation.User, c *client.Call) {
 		}
 		if end, err := c.Ended(w.Context()); err == nil {
 			w.Note("%s: %s sees the end: %v, %+v", c.ChannelID(), user, answer.Outcome, end)
-			w.record(func() { l.ended, l.outcome, l.end = time.Now(), answer.Outcome, end })
+			w.record(func() { l.ended, l.end = time.Now(), end })
 		}
 	})
 }
@@ -201,9 +201,15 @@ func (w *world) play() {
 	w.Wait(calmTime)
 	w.Note("everybody hangs up")
 	for _, p := range w.phones {
-		w.hangUp(p)
+		p.hangUp()
 	}
 	w.Wait(calmTime)
+}
+
+func (p *phone) hangUp() {
+	for _, c := range p.Calls() {
+		c.HangUp("")
+	}
 }
 
 func (w *world) step() {
@@ -237,7 +243,7 @@ func (w *world) step() {
 		w.db.end(t.id)
 	case n < 90:
 		w.Note("%s hangs up", p.User())
-		w.hangUp(p)
+		p.hangUp()
 	default:
 		w.Note("the socket of %s breaks", p.User())
 		w.addFault(p.User(), time.Now())
