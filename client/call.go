@@ -162,6 +162,11 @@ func (call *Call) Peer() invitation.User {
 	})
 }
 
+// Address returns what the user has dialed if that is an address, such as "support". Otherwise it returns "".
+func (call *Call) Address() invitation.User {
+	return read(call, func() invitation.User { return call.address })
+}
+
 // PeerProfile returns the name and the picture of [Call.Peer], as far as they are known. A caller learns them when a
 // connected device of the callee rings.
 func (call *Call) PeerProfile() invitation.Profile {

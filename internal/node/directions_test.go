@@ -181,6 +181,7 @@ func TestAnAddressRingsItsUsers(t *testing.T) {
 			fmt.Sprint(out.Peer(), out.PeerProfile()),
 			fmt.Sprint("ben", realProfile("ben")),
 		)
+		d.same("the address", out.Address(), invitation.User("support"))
 		d.same("ann's call", atAnn.State(), client.CallEnded)
 		d.same("the rings of the blocked user", len(foe.rings), 0)
 		text, err := atBen.Receive(d.t.Context())
