@@ -88,7 +88,7 @@ func (h *Home) unansweredCall(c ticket.Charter) *ticket.Group {
 	for _, g := range h.guests() {
 		if g.charter.ID == c.ID {
 			out.Serial, out.Tag = cmp.Or(out.Serial, g.charter.Serial), cmp.Or(out.Tag, g.charter.Tag)
-			out.Named = out.Named || g.charter.Named
+			out.Named, out.RelayOnly = out.Named || g.charter.Named, out.RelayOnly || g.charter.RelayOnly
 			markRinging(out, g.user, g.rings || g.confirmed)
 			g.describe(out, d.User)
 		}
@@ -361,7 +361,7 @@ func (h *Home) expect(s *Step, g guest, a *protocol.Addition) {
 			l.becomeGroup(s, known.Charter)
 		}
 		l.adoptTag(known.Tag)
-		l.group.Named = l.group.Named || known.Named
+		l.group.Named, l.group.RelayOnly = l.group.Named || known.Named, l.group.RelayOnly || known.RelayOnly
 		detail := ticket.Detail{Inviter: known.Members[0].User, MaxStay: g.maxStay}
 		l.learnMember(s, &ticket.Member{User: g.user, Detail: detail})
 		l.group.coverAll(g.user, a.Roster)

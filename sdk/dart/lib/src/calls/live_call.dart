@@ -213,9 +213,10 @@ final class LiveCall implements Call {
   Future<bool> send(String text, {String? to}) {
     // While a team rings, its link leads to all its members.
     final onlyPeer = outcome != null || _legs.length == 1;
+    final namesPeer = to == record.peer && onlyPeer;
     bool receives(Link link) => switch (link.seat) {
       final seat? => to == null ? seat.known : to == seat.member.user,
-      null => to == null || (to == record.peer && onlyPeer),
+      null => to == null || namesPeer,
     };
     return sendOver([..._allLinks.where(receives)], text);
   }

@@ -23,7 +23,8 @@ internal class Connector(
     private var hasRejectedGroup = false
 
     /** The factory of `connectMembers` needs the user, who is not known while a team or an address rings. */
-    private val canOpen: Boolean get() = pairOnly || loop.read { live.legs.size == 1 && live.shownAddress == null }
+    private val canOpen: Boolean get() = pairOnly || knowsUser
+    private val knowsUser: Boolean get() = loop.read { live.legs.size == 1 && live.shownAddress == null }
     private val isGroup: Boolean get() = loop.read { live.main.roster != null }
 
     /** It is one step, so that no event falls between the subscriptions. */

@@ -43,7 +43,7 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
     val mustUseRelay: Boolean get() = legs.any { it.record.relayOnly }
 
     val isCalleeOffline: Boolean
-        get() = state == CallState.SENDING && legs.all { it.record.outcome != null || it.record.calleeOffline }
+        get() = state == CallState.SENDING && legs.filter { it.record.outcome == null }.all { it.record.calleeOffline }
 
     /**
      * The number of crossing calls that this call may still join. While it is positive, the call does not end with its
