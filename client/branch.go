@@ -323,6 +323,9 @@ func (b *branch) answer() Answer {
 	if b.joins() {
 		return Answer{Outcome: invitation.Accepted}
 	}
+	if b.call.hungUp && b.inv.local != nil && b.inv.local.address != nil { // it was hung up before its team could ring
+		return Answer{Outcome: invitation.Canceled, Reason: invitation.CallerCanceled}
+	}
 	a := Answer{Outcome: b.outcome(), Reason: b.inv.reason()}
 	if b.inv.local != nil {
 		a.Response = b.inv.local.machine.Response()
@@ -343,8 +346,6 @@ func (b *branch) end() CallEnd {
 	case a.Outcome == invitation.Refused:
 		by, end.Text = invitation.Callee, a.Response
 	case a.Outcome == invitation.Canceled && (b.inv.local != nil || !elsewhere):
-		by = invitation.Caller
-	case b.call.hungUp && b.inv.local != nil && b.inv.local.address != nil: // it was hung up before its team could ring
 		by = invitation.Caller
 	default:
 		by = 0

@@ -44,6 +44,7 @@ func (call *Call) followAddress(
 	}
 	if crossing := call.phone().acceptFrom(dialed.address.Callees, options.Video); crossing != nil {
 		defer c.unlockAndFlush()
+		call.hangUp("")
 		dialed.branch = first
 		c.followInvitation(&dialed.common)
 		return crossing, nil

@@ -75,7 +75,7 @@ final class Switchboard implements InvitationObserver {
     void follow(Outgoing dialed, Address address) {
       final users = address.keys.keys.toSet()..remove(_invitations.session.user);
       if (users.isEmpty) return;
-      phone.redirect(dialed, inviteGroup(users, terms, isOpen: false, address: address).invitations);
+      phone.redirect(dialed, users, () => inviteGroup(users, terms, isOpen: false, address: address).invitations);
     }
 
     return invite(callee, terms, onAddress: follow);

@@ -485,7 +485,7 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     const invitation = invite(callee, { ...terms, followsAddress: true });
     records.get(invitation)!.addressed = (address) => {
       const users = address.callees!.map(({ user }) => user);
-      phone.redirect(invitation, () => inviteAll(users, { ...terms, address }).invitations);
+      phone.redirect(invitation, users, () => inviteAll(users, { ...terms, address }).invitations);
     };
     return invitation;
   };

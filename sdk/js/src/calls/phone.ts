@@ -217,10 +217,20 @@ export function newPhone(host: PhoneHost) {
       return add([invitation], view);
     },
 
-    /** Continues the call of an invitation to an address with the invitations that `invite` sends. */
-    redirect(dialed: Invitation, invite: () => readonly Invitation[]) {
+    /**
+     * Continues the call of an invitation to an address with the invitations that `invite` sends to its users. If one
+     * of them is calling this device, that call is accepted instead.
+     */
+    redirect(dialed: Invitation, users: readonly string[], invite: () => readonly Invitation[]) {
       const live = owners.get(dialed)!;
       if (live.call.invitation !== dialed) return; // it has joined a crossing call
+      const ringing = host.live().find((i) => rings(i) && users.includes(i.peer) && !host.recordOf(i).separate);
+      if (ringing) {
+        void live.call.hangUp();
+        if (!owners.has(ringing)) add([ringing]);
+        acceptByDialling(owners.get(ringing)!, dialed.video);
+        return;
+      }
       const team = invite();
       team.forEach((invitation) => owners.set(invitation, live));
       live.redirect(team);

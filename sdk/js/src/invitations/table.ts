@@ -553,7 +553,8 @@ export function newInvitationTable(host: Host) {
       else if (!error) applyUpdate(c, readView({ invitationId: a.invitationId, state: localStates[State.Sent] }, true));
       if (error) {
         if (a.address?.callees?.length && !c.ending) c.addressed?.(a.address);
-        const out = rejected(c, error);
+        // The node has allowed a call to an address, so its rejection does not override a hang-up.
+        const out = a.address && c.ending ? withdraw(c) : rejected(c, error);
         applyOutput(c, ended(c) ? out : fail(c, error, ""), a);
       }
     } else if (p.recovery) {

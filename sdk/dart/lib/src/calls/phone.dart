@@ -132,8 +132,16 @@ final class Phone extends SessionPart {
     return callOf(offer);
   }
 
-  /// Continues the call of an invitation to an address with its [team].
-  void redirect(Outgoing dialed, List<Outgoing> team) => _owners[dialed]?.redirect(team);
+  /// Continues the call of an invitation to an address with the invitations that [invite] sends to its [users]. If one
+  /// of them is calling this device, that call is accepted instead.
+  void redirect(Outgoing dialed, Set<String> users, List<Outgoing> Function() invite) {
+    final call = _owners[dialed];
+    if (call == null) return;
+    final offer = _ringing.where((offer) => users.contains(offer.peer) && !offer.isSeparate).firstOrNull;
+    if (offer == null) return call.redirect(invite());
+    unawaited(call.hangUp());
+    _acceptDialled(offer, video: call.video);
+  }
 
   /// Accepts an offer because the user has dialled its caller.
   void _acceptDialled(Incoming offer, {required bool video}) {

@@ -303,6 +303,9 @@ final class Invitations extends SessionPart {
         record.onAddress?.call(record, Address(address));
       }
       final code = error?.code ?? ErrorCode.alreadyEnd;
+      // The node has allowed a call to an address, so its rejection does not override a hang-up.
+      final isWithdrawn = answer.object('address') != null && machine.ending;
+      if (isWithdrawn && record is Outgoing) return _apply(record, record.machine.withdraw(Reason.callerCanceled));
       final step = machine.rejected(code);
       _apply(record, machine.ended ? step : machine.fail(code), error);
     }

@@ -52,12 +52,20 @@ final class Phone: SessionPart {
         return callees
     }
 
-    /// Invites one callee for a call, which goes on with a team if that callee is an address.
+    /// Invites one callee for a call, which goes on with a team if that callee is an address. If a user of that team
+    /// is calling this device, that call is accepted instead.
     func dial(_ callee: String, _ terms: InvitationTerms) -> InvitationRecord {
         let dialed = core.invitations.invite(callee, terms, followsAddress: true)
         dialed.onAddress = { [unowned self, unowned dialed] address in
             guard let call = dialed.call, let users = try? callees(of: address.users) else { return }
-            call.redirect(to: inviteGroup(users, terms, isOpen: false, address: address).members)
+            let crosses = { (offer: InvitationRecord) in users.contains(offer.peer) && !offer.isSeparate }
+            guard let offer = core.invitations.live.first(where: { $0.isRingingHere && crosses($0) }) else {
+                return call.redirect(to: inviteGroup(users, terms, isOpen: false, address: address).members)
+            }
+            call.hangUp(text: "")
+            _ = ring(offer)
+            offer.limitVideo(to: terms.isVideo)
+            core.invitations.reply(to: offer, accept: true)
         }
         return dialed
     }

@@ -174,6 +174,8 @@ extension Invitations {
             error, answer.message ?? "the node has refused the invitation", cause: answer.cause,
             retryAfter: Duration(wire: answer.retryAfterMs))
         step(record, refusal: refusal) { machine in
+            // The node has allowed a call to an address, so its rejection does not override a hang-up.
+            if answer.address != nil, machine.isEnding { return machine.withdraw(.callerCanceled) }
             let output = machine.rejected(error)
             return machine.phase.isFinal ? output : machine.fail(error)
         }

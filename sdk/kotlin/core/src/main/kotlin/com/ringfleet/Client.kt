@@ -508,7 +508,10 @@ public class Client(
     private fun dial(callee: String, terms: Terms): Record = send(callee, terms).apply {
         onAddress = { address ->
             val users = address.keys.keys - session.user
-            if (users.isNotEmpty()) call?.redirect(sendAll(users, terms, open = false, address).members)
+            val dialed = call?.takeIf { users.isNotEmpty() }
+            if (dialed != null) {
+                phone.redirect(dialed, users, terms.video) { sendAll(users, terms, open = false, address).members }
+            }
         }
     }
 

@@ -344,7 +344,12 @@ internal class Invitations(private val session: Session) {
             else -> {
                 val address = answer.child("address")?.let(::Address)
                 if (address != null && !record.machine.ending) record.onAddress?.invoke(address)
-                record.machine.rejected(error)
+                // The node has allowed a call to an address, so its rejection does not override a hang-up.
+                if (address != null && record.machine.ending) {
+                    record.machine.endHere(Phase.CANCELED, reason = "CALLER_CANCELED")
+                } else {
+                    record.machine.rejected(error)
+                }
                 if (!record.machine.hasEnded) record.machine.endHere(Phase.FAILED, error)
                 apply(record, answer = answer)
             }

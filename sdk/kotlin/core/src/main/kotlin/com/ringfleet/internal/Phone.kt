@@ -77,6 +77,18 @@ internal class Phone(val session: Session, val limits: MessageLimits, val querie
     }
 
     /**
+     * Continues a call to an address with the invitations that [invite] sends to its users. If one of them is calling
+     * this device, that call is accepted instead.
+     */
+    fun redirect(dialed: LiveCall, users: Set<String>, video: Boolean, invite: () -> List<Record>) {
+        val offer = invitations.records.live.find { it.isRinging && it.peer in users && !it.separate }
+        if (offer == null) return dialed.redirect(invite())
+        dialed.hangUp("")
+        offer.limitVideo(video)
+        callOf(offer).accept()
+    }
+
+    /**
      * Holds back an invitation that arrives during a call, and declines it if the call goes on. The node refuses
      * invitations to a busy user without offering them, so an offer suggests that the call is already over. The device
      * may not know that yet, because after a reconnect it gets offers before it learns that the call has ended. Returns
