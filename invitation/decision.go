@@ -139,7 +139,8 @@ type Decision struct {
 	// call, add or transfer with this answer is refused with the cause [IsAddress]. Other questions ignore it.
 	Address *Address
 	// CallerProfile and CalleeProfile each replace a user's name and picture in this call, unless they are the zero value.
-	// A user keeps the first profile until the end of the call, so an add or a transfer needs only CalleeProfile.
+	// A user keeps the first profile until the end of the call, so an add or a transfer ignores CallerProfile. A
+	// profile of which nothing is left after [Profile.Clean] is logged as a mistake, and the call is refused.
 	CallerProfile, CalleeProfile Profile
 	// RelayOnly makes the apps send the media of this call through TURN, so that no user learns another's IP address. The
 	// call is refused with the cause [NoRelay] if the node has no TURN server. Users who are added later obey it, too.

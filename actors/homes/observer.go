@@ -27,7 +27,6 @@ type Stage struct {
 	// CalleeConnected is set if a device of the callee is known to be connected.
 	CalleeConnected bool
 
-	// EventCalleeOffline was sent, here or perhaps by another node
 	Unreachable  invitation.Reason // with EventCalleeOffline and EventCallerOffline: why the device does not answer
 	OfflineKnown bool              // with EventClose: EventCalleeOffline was sent, or a lost node may have sent it
 	SentEnded    bool              // with EventClose: the invitation had already ended at its EventSent

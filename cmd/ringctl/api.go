@@ -372,7 +372,13 @@ func (c *apiClient) runCommand(ctx context.Context, words []string) error {
 			return show(c, r, err, func(m *apipb.SendGroupResponse) { c.group(m.GetGroup(), m.GetNotCalled()) })
 		}
 		r, err := c.invitations.SendInvitation(ctx, connect.NewRequest(c.options.send()))
-		return show(c, r, err, func(m *apipb.SendInvitationResponse) { c.invitation(m.GetInvitation()) })
+		return show(c, r, err, func(m *apipb.SendInvitationResponse) {
+			if m.GetGroup() != nil { // the callee is an address
+				c.group(m.GetGroup(), nil)
+				return
+			}
+			c.invitation(m.GetInvitation())
+		})
 	case "cancel":
 		if words[1] == "group" {
 			r, err := c.groups.CancelGroup(ctx, connect.NewRequest(&apipb.CancelGroupRequest{Caller: words[2], Key: words[3]}))

@@ -357,7 +357,7 @@ func TestWhyTellsAnOfflinePhoneFromASilentApp(t *testing.T) {
 		d.wantWhy("pushed", offline+"A provider accepted the push", `Push "ring" to the device iphone`)
 		d.wantWhy("away", offline+`Push "ring": The user has no device that is registered for pushes.`)
 		d.wantWhy("silent", "It did not ring. A device was connected, but its app did not acknowledge the call.")
-		d.wantWhy("away-2", "There is no record that it rang. The caller canceled.")
+		d.wantWhy("away-2", "There is no record that it rang. The caller or the back end canceled.")
 		d.wantWhy("silent-2", "It did not ring. A device was connected, but its app had not acknowledged the call.")
 		d.wantNone("silent-2", "Stopped calls")
 	})

@@ -29,27 +29,26 @@ func (s *service) decide(_ context.Context, q invitation.Question) (invitation.D
 	if q.Tag != "" {
 		t = s.db.trip(q.Tag)
 	}
-	isOpen := t.ended.IsZero() || time.Since(t.ended) < 5*time.Minute
-	rider, driver := invitation.Profile{Name: "Your rider"}, invitation.Profile{Name: "Your driver"}
-	d := invitation.Decision{Allow: !t.canceled && isOpen, Tag: t.id}
+	isOpen := q.InProgress || t.ended.IsZero() || time.Since(t.ended) < 5*time.Minute
+	names := map[invitation.User]invitation.Profile{t.rider: {Name: "Your rider"}, t.driver: {Name: "Your driver"}}
+	d := invitation.Decision{Allow: !t.canceled && isOpen, Tag: t.id, CallerProfile: names[q.Caller]}
+	support := invitation.Decision{Allow: true, Tag: "support", CalleeProfile: invitation.Profile{Name: "Support"}}
 	// These questions name a real user: one who would ring for an address, or the callee of a call that has moved.
 	isDirected := q.Purpose == invitation.PurposeMeet || q.InProgress
 	switch {
 	case isDirected && slices.Contains(agents, q.Callee):
-		d = invitation.Decision{Allow: true, Tag: "support"}
+		d = support
 	case isDirected:
-		d.Allow = d.Allow && t.isBetween(q.Caller, q.Callee)
+		d.Allow, d.CalleeProfile = d.Allow && t.isBetween(q.Caller, q.Callee), names[q.Callee]
 	case q.Purpose != invitation.PurposeCall:
 		d.Allow = false
 	case q.Callee == "support":
-		d = invitation.Decision{Allow: true, Tag: "support", CalleeProfile: invitation.Profile{Name: "Support"}}
+		d = support
 		d.Address = &invitation.Address{Ring: agents}
 	case q.Callee == "my-driver" && q.Caller == t.rider:
-		d.Address = &invitation.Address{Ring: []invitation.User{t.driver}}
-		d.CallerProfile, d.CalleeProfile = rider, driver
+		d.Address, d.CalleeProfile = &invitation.Address{Ring: []invitation.User{t.driver}}, names[t.driver]
 	case q.Callee == "my-rider" && q.Caller == t.driver:
-		d.Address = &invitation.Address{Ring: []invitation.User{t.rider}}
-		d.CallerProfile, d.CalleeProfile = driver, rider
+		d.Address, d.CalleeProfile = &invitation.Address{Ring: []invitation.User{t.rider}}, names[t.rider]
 	default: // nobody may dial a user's id
 		d.Allow = false
 	}

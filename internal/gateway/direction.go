@@ -38,6 +38,17 @@ type Grant struct {
 	ExpiresAt time.Time // only for an address
 }
 
+// firstSendTime is how long after its question a grant can begin a ring. It covers a slow hook and a reconnect.
+const firstSendTime = 45 * time.Second
+
+// hasExpired reports whether it is too late for a send. A ring that has begun can be resumed until its end.
+func (g *Grant) hasExpired(send *protocol.Call, now time.Time) bool {
+	if !send.Continues() && now.Sub(g.AskedAt) > firstSendTime {
+		return true
+	}
+	return now.After(g.ExpiresAt)
+}
+
 // rule returns the hook's answer about a send. The grant is valid if the Error of the answer is OK.
 func (g *Gateway) rule(q invitation.Question, send *protocol.Call) (protocol.Answer, Grant) {
 	if send.Grant != "" {
@@ -83,7 +94,7 @@ func (g *Gateway) redirect(q invitation.Question, send *protocol.Call, grant Gra
 		a.Refusal = invitation.NobodyToRing.Refusal()
 	default:
 		direction := grant.Direction.OrZero()
-		direction.Address, grant.Direction = q.Callee, &direction
+		direction.Address, direction.Dialed, grant.Direction = q.Callee, q.ID, &direction
 		t := send.Timers.Or(g.config.Directions.Timers())
 		grant.ExpiresAt = g.config.WallClock().Add(t.NoResponse + t.Expire + t.AcceptWindow + t.Grace)
 		a.Address = &protocol.Address{
@@ -96,7 +107,7 @@ func (g *Gateway) redirect(q invitation.Question, send *protocol.Call, grant Gra
 // redeem is rule for a send with a grant. The hook is not asked again.
 func (g *Gateway) redeem(q invitation.Question, send *protocol.Call) (protocol.Answer, Grant) {
 	grant := g.openGrant(q.Caller, q.Device, send)
-	if grant == nil || g.config.WallClock().After(grant.ExpiresAt) {
+	if grant == nil || grant.hasExpired(send, g.config.WallClock()) {
 		return protocol.Answer{Error: invitation.Forbidden, Refusal: invitation.GrantInvalid.Refusal()}, Grant{}
 	}
 	a, _ := g.ask(q, func(ctx context.Context, q invitation.Question) (invitation.Decision, error) {

@@ -116,8 +116,15 @@ func mistakeIn(d *invitation.Decision) (kind, message string) {
 		return "max_talk", invalidLimit + "max_stay_ms, or no such field"
 	case !invitation.ValidText(d.Tag, invitation.MaxTag):
 		return "tag", "the tag from may-invite is invalid: want a string of at most 128 bytes of UTF-8, without U+0000"
+	case isUnusable(d.CallerProfile), isUnusable(d.CalleeProfile):
+		return "profile", "a name or picture from may-invite is invalid: want a visible name, or an http or https URL"
 	}
 	return "", ""
+}
+
+// isUnusable reports whether nothing of a profile could be shown, so that the user's own profile would appear instead.
+func isUnusable(p invitation.Profile) bool {
+	return p != invitation.Profile{} && p.Clean() == invitation.Profile{}
 }
 
 // wholeSeconds rounds a limit up, and cuts it to the longest one.

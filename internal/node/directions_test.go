@@ -588,3 +588,132 @@ func TestAPushHasTheNameForItsCall(t *testing.T) {
 		return fmt.Sprint(out.Invitations()[0].CalleeOffline(), out.Invitations()[1].CalleeOffline())
 	})
 }
+
+// expectDirected checks the names and the relay of the call between the rider and ann, as their other devices see it.
+func (d *directed) expectDirected() {
+	d.t.Helper()
+	for user, want := range map[invitation.User]invitation.Profile{"rider": asDriver, "ann": asRider} {
+		listed, err := d.app(user, "watch").OngoingCalls(d.t.Context())
+		d.must(err)
+		d.same("what "+string(user)+" sees", fmt.Sprint(listed[0].PeerProfile, listed[0].RelayOnly), fmt.Sprint(want, true))
+	}
+}
+
+func TestADirectionOutlastsItsSources(t *testing.T) {
+	t.Parallel()
+	full := invitation.Decision{CallerProfile: asRider, CalleeProfile: asDriver, RelayOnly: true}
+	for try := range 3 { // either home may be the one that asks
+		key := "old"
+		withKey := func(c *ringfleet.Config) { c.TicketKeys = keysOf(key) }
+		runDirected(t, fmt.Sprint("no ticket is valid, try ", try), withKey, func(d *directed) {
+			d.answer("ann", full)
+			out := d.dial("ann")
+			in := d.accept(d.ann)
+			out.ReportMedia(true)
+			in.ReportMedia(true)
+			d.wait(10 * time.Second)
+			key = "new"
+			d.restartAll()
+			d.wait(time.Minute)
+			d.expectDirected()
+		})
+	}
+	runDirected(t, "a ring is resumed with an answer that directs nothing", nil, func(d *directed) {
+		d.answer("ann", full)
+		d.must(errors.Join(d.ann.Close(), d.rider.Close()))
+		d.ann = d.appOn(d.Nodes()[1], "ann", "phone")
+		route := &roamer{fleet: d.fleet, node: "a"}
+		d.rider = d.appOn(route, "rider", "phone")
+		out := d.dial("ann")
+		d.answer("ann", invitation.Decision{})
+		route.reconnectTo("c")
+		d.Kill("a")
+		d.wait(15 * time.Second)
+		d.same("the caller's screen", out.PeerProfile(), asDriver)
+		d.accept(d.ann)
+		d.wait(5 * time.Second)
+		d.expectDirected()
+	})
+}
+
+func TestMistakesAndLimitsOfDirections(t *testing.T) {
+	t.Parallel()
+	runDirected(t, "a name that cannot be shown", nil, func(d *directed) {
+		for _, p := range []invitation.Profile{{Name: " "}, {Picture: "/rider.png"}} {
+			d.answer("ann", invitation.Decision{CallerProfile: p})
+			_, err := d.rider.Call(d.t.Context(), "ann", client.CallOptions{})
+			d.same("the error names it", strings.Contains(fmt.Sprint(err), "from may-invite is invalid"), true)
+		}
+	})
+	runDirected(t, "an add does not rename its caller", nil, func(d *directed) {
+		d.answer("ann", invitation.Decision{})
+		d.answer("ben", invitation.Decision{CallerProfile: asRider})
+		out := d.dial("ann")
+		d.accept(d.ann)
+		go func() { _, _ = out.Add(d.t.Context(), "ben", client.CallOptions{}) }()
+		d.same("the caller", d.ringing(d.ben).PeerProfile(), realProfile("rider"))
+	})
+	runDirected(t, "a grant begins no ring after a minute", nil, func(d *directed) {
+		a := d.grant()
+		d.wait(time.Minute)
+		d.same("the cause", causeOf(d.useGrant(d.rider, a, "ann", nil)), invitation.GrantInvalid)
+	})
+	runDirected(t, "a flood of calls to a large team", nil, func(d *directed) {
+		team := ringing()
+		for i := range invitation.MaxRing {
+			team.Ring = append(team.Ring, invitation.User(fmt.Sprint("agent-", i)))
+		}
+		d.answer("support", invitation.Decision{Address: team})
+		var causes []invitation.Cause
+		for range 6 {
+			causes = append(causes, causeOf(d.rider.NewLocalInvitation("support").Send(d.t.Context())))
+		}
+		d.same("the causes", fmt.Sprint(causes), "[ADDRESS ADDRESS ADDRESS ADDRESS SEND_RATE SEND_RATE]")
+	})
+	runDirected(t, "the API repeats a key that only the history knows", nil, func(d *directed) {
+		request := &apipb.SendInvitationRequest{Caller: "rider", Callee: "support", Key: "k"}
+		d.answer("support", invitation.Decision{Address: ringing("ann")})
+		must(d.t, d.Nodes()[0], "InvitationService/SendInvitation", request, new(apipb.SendInvitationResponse))
+		d.ringing(d.ann).HangUp("")
+		d.wait(20 * time.Minute)
+		d.answer("support", invitation.Decision{Address: ringing("ben")})
+		failure := call(d.t, d.Nodes()[0], "InvitationService/SendInvitation", request, new(apipb.SendInvitationResponse))
+		d.wait(time.Second)
+		d.same("the error and ben's rings", fmt.Sprint(failure.Code != "", len(d.ben.rings)), "true 0")
+	})
+}
+
+func TestEndCallsFindsAnAnsweredCall(t *testing.T) {
+	t.Parallel()
+	for name, disturb := range map[string]func(*directed){
+		"at once":         func(*directed) {},
+		"after a restart": func(d *directed) { d.restartAll(); d.wait(time.Minute) },
+	} {
+		for _, user := range []string{"rider", "ann"} {
+			runDirected(t, "by the id of the question about its address, for "+user+", "+name, nil, func(d *directed) {
+				out := d.dial("support")
+				in := d.accept(d.ann)
+				out.ReportMedia(true)
+				in.ReportMedia(true)
+				d.wait(10 * time.Second)
+				disturb(d)
+				request := &apipb.EndCallsRequest{User: user, InvitationId: d.asked[0].ID.String()}
+				must(d.t, d.Nodes()[0], "CallService/EndCalls", request, new(apipb.EndCallsResponse))
+				d.expectEnd(out, time.Second, invitation.CallHungUp)
+				d.expectEnd(in, time.Second, invitation.CallHungUp)
+			})
+		}
+		runDirected(t, "of the API by its caller, "+name, nil, func(d *directed) {
+			d.answer("ann", invitation.Decision{})
+			send := &apipb.SendInvitationRequest{Caller: "alarm", Callee: "ann", Key: "k", Tag: tripTag}
+			must(d.t, d.Nodes()[0], "InvitationService/SendInvitation", send, new(apipb.SendInvitationResponse))
+			in := d.accept(d.ann)
+			in.ReportMedia(true)
+			d.wait(10 * time.Minute)
+			disturb(d)
+			request := &apipb.EndCallsRequest{User: "alarm", Tag: tripTag}
+			must(d.t, d.Nodes()[0], "CallService/EndCalls", request, new(apipb.EndCallsResponse))
+			d.expectEnd(in, time.Second, invitation.CallHungUp)
+		})
+	}
+}

@@ -297,6 +297,7 @@ func (n *Node) connect() {
 		Grace: c.Session.Timers.Grace, CallGrace: c.CallGrace, Linger: c.Session.Timers.Linger, Replicas: n.replicas,
 		Locations: users.NewLocations(c.Name, c.Session.Timers.Grace, n.replicas), Orders: n.orders,
 		HasRooms: c.LiveKit != nil, DoNotDisturb: n.doNotDisturb.Busy, Timers: c.Session.WithDefaults().Timers,
+		OpenRecords: n.storage.OpenRecords,
 	}
 	n.users.Register()
 	n.rooms = livekit.Start(livekit.Config{
@@ -305,7 +306,7 @@ func (n *Node) connect() {
 	n.handlers = agent.New(agent.Config{
 		Self: n.self(), Cluster: agentCluster{n}, Nodes: n.remote, Users: n.users, Busy: n.doNotDisturb, Outcomes: store,
 		Linger: c.Session.Timers.Linger, WallClock: c.WallClock, Carrier: n, Recorded: n.storage.Outcome,
-		Unregister: n.unregisterSession, Rejected: n.attempts.Rejected,
+		Unregister: n.unregisterSession, Rejected: n.attempts.Rejected, RecordedAddress: n.storage.HasCallToAddress,
 	})
 	n.startAskBack()
 	if c.Cluster != nil {

@@ -67,6 +67,37 @@ const outcomeTimeout = 500 * time.Millisecond
 
 // Outcome returns the caller's final state of an invitation, or LocalIdle if the history does not have it.
 func (s *Storage) Outcome(ctx context.Context, id invitation.ID) (invitation.LocalState, invitation.Reason, error) {
+	return s.outcomeOf(ctx, sqlstore.Query{ID: id, Limit: 1})
+}
+
+// HasCallToAddress reports whether the history has an invitation of a team that has rung for an address.
+func (s *Storage) HasCallToAddress(ctx context.Context, address invitation.User, group string) bool {
+	state, _, _ := s.outcomeOf(ctx, sqlstore.Query{Address: address, Group: group, Limit: 1})
+	return state.Terminal()
+}
+
+// OpenRecords returns the accepted invitations of a user whose calls have no end in the history. It selects them by a
+// tag, or by an id if the tag is "". The result is empty if the store does not answer.
+func (s *Storage) OpenRecords(
+	ctx context.Context, user invitation.User, tag string, id invitation.ID,
+) (open []outcomes.Outcome) {
+	if !s.KeepsHistory() || s.failure.Load() != nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, outcomeTimeout)
+	defer cancel()
+	records, _ := s.config.Store.History(ctx, sqlstore.Query{User: user, Tag: tag, ID: id, Limit: outcomes.DefaultPerUser})
+	for _, r := range records {
+		if r.Outcome == invitation.Accepted && r.Call == nil && r.CallID.IsZero() {
+			open = append(open, outcomes.Outcome{
+				ID: r.ID, Caller: r.Caller, CallerDevice: r.CallerDevice, Callee: r.Callee, CalleeDevice: r.CalleeDevice,
+			})
+		}
+	}
+	return open
+}
+
+func (s *Storage) outcomeOf(ctx context.Context, q sqlstore.Query) (invitation.LocalState, invitation.Reason, error) {
 	if !s.KeepsHistory() {
 		return invitation.LocalIdle, invitation.NoReason, nil
 	}
@@ -75,7 +106,7 @@ func (s *Storage) Outcome(ctx context.Context, id invitation.ID) (invitation.Loc
 	}
 	ctx, cancel := context.WithTimeout(ctx, outcomeTimeout)
 	defer cancel()
-	records, err := s.config.Store.History(ctx, sqlstore.Query{ID: id, Limit: 1})
+	records, err := s.config.Store.History(ctx, q)
 	if err != nil || len(records) == 0 {
 		return invitation.LocalIdle, invitation.NoReason, err
 	}

@@ -26,8 +26,13 @@ func (s *Storage) Traces(ctx context.Context, q sqlstore.TraceQuery) ([][]byte, 
 }
 
 // TraceGap is [sqlstore.Store.TraceGap].
-func (s *Storage) TraceGap(ctx context.Context, user invitation.User) (time.Time, error) {
-	return s.config.Store.TraceGap(ctx, user)
+func (s *Storage) TraceGap(ctx context.Context, user invitation.User, everybodySince time.Time) (time.Time, error) {
+	return s.config.Store.TraceGap(ctx, user, everybodySince)
+}
+
+// ErasedAt is [sqlstore.Store.ErasedAt].
+func (s *Storage) ErasedAt(ctx context.Context, users []invitation.User) (map[invitation.User]time.Time, error) {
+	return s.config.Store.ErasedAt(ctx, users)
 }
 
 // Retention returns the age from which queries omit a record or a trace.

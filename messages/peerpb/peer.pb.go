@@ -1797,7 +1797,9 @@ type Direction struct {
 	CalleePicture string `protobuf:"bytes,5,opt,name=callee_picture,json=calleePicture,proto3" json:"callee_picture,omitempty"`
 	RelayOnly     bool   `protobuf:"varint,6,opt,name=relay_only,json=relayOnly,proto3" json:"relay_only,omitempty"`
 	// With address: a push can wake the callee.
-	Wakeable      bool `protobuf:"varint,7,opt,name=wakeable,proto3" json:"wakeable,omitempty"`
+	Wakeable bool `protobuf:"varint,7,opt,name=wakeable,proto3" json:"wakeable,omitempty"`
+	// With address: the id of the invitation that was sent to the address.
+	Dialed        []byte `protobuf:"bytes,8,opt,name=dialed,proto3" json:"dialed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1879,6 +1881,13 @@ func (x *Direction) GetWakeable() bool {
 		return x.Wakeable
 	}
 	return false
+}
+
+func (x *Direction) GetDialed() []byte {
+	if x != nil {
+		return x.Dialed
+	}
+	return nil
 }
 
 // The answer of may-invite about an address. A device carries it, encrypted, to the Sends for the address's callees.
@@ -7348,6 +7357,8 @@ type LegSync struct {
 	Tag string `protobuf:"bytes,37,opt,name=tag,proto3" json:"tag,omitempty"`
 	// The tag is from a repeated question, so it gives way to the tag from the first answer.
 	TagAskedAgain bool `protobuf:"varint,38,opt,name=tag_asked_again,json=tagAskedAgain,proto3" json:"tag_asked_again,omitempty"`
+	// What may-invite has directed for a call of two.
+	Direction     *Direction `protobuf:"bytes,39,opt,name=direction,proto3" json:"direction,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7639,6 +7650,13 @@ func (x *LegSync) GetTagAskedAgain() bool {
 		return x.TagAskedAgain
 	}
 	return false
+}
+
+func (x *LegSync) GetDirection() *Direction {
+	if x != nil {
+		return x.Direction
+	}
+	return nil
 }
 
 // LegEnd is how a call has ended.
@@ -10255,7 +10273,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"call_group\x18\x0f \x01(\fR\tcallGroup\x12.\n" +
 	"\x05adder\x18\x10 \x01(\v2\x18.ringfleet.peer.v1.AdderR\x05adder\x12\x10\n" +
 	"\x03tag\x18\x11 \x01(\tR\x03tag\x12:\n" +
-	"\tdirection\x18\x14 \x01(\v2\x1c.ringfleet.peer.v1.DirectionR\tdirection\"\xf0\x01\n" +
+	"\tdirection\x18\x14 \x01(\v2\x1c.ringfleet.peer.v1.DirectionR\tdirection\"\x88\x02\n" +
 	"\tDirection\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x1f\n" +
 	"\vcaller_name\x18\x02 \x01(\tR\n" +
@@ -10266,7 +10284,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x0ecallee_picture\x18\x05 \x01(\tR\rcalleePicture\x12\x1d\n" +
 	"\n" +
 	"relay_only\x18\x06 \x01(\bR\trelayOnly\x12\x1a\n" +
-	"\bwakeable\x18\a \x01(\bR\bwakeable\"\xe0\x02\n" +
+	"\bwakeable\x18\a \x01(\bR\bwakeable\x12\x16\n" +
+	"\x06dialed\x18\b \x01(\fR\x06dialed\"\xe0\x02\n" +
 	"\x05Grant\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12\x18\n" +
 	"\acallees\x18\x02 \x01(\fR\acallees\x12\x12\n" +
@@ -10782,7 +10801,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x05claim\x18\n" +
 	" \x01(\v2\x1c.ringfleet.peer.v1.CallClaimH\x00R\x05claim\x124\n" +
 	"\x05limit\x18\v \x01(\v2\x1c.ringfleet.peer.v1.CallLimitH\x00R\x05limitB\t\n" +
-	"\amessage\"\xe6\t\n" +
+	"\amessage\"\xa2\n" +
+	"\n" +
 	"\aLegSync\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12+\n" +
 	"\x04side\x18\x02 \x01(\x0e2\x17.ringfleet.peer.v1.SideR\x04side\x12\x15\n" +
@@ -10827,7 +10847,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x06guests\x18\x1b \x03(\v2\x1c.ringfleet.peer.v1.CallGuestR\x06guests\x124\n" +
 	"\byour_end\x18\x1c \x01(\v2\x19.ringfleet.peer.v1.LegEndR\ayourEnd\x12\x10\n" +
 	"\x03tag\x18% \x01(\tR\x03tag\x12&\n" +
-	"\x0ftag_asked_again\x18& \x01(\bR\rtagAskedAgainB\n" +
+	"\x0ftag_asked_again\x18& \x01(\bR\rtagAskedAgain\x12:\n" +
+	"\tdirection\x18' \x01(\v2\x1c.ringfleet.peer.v1.DirectionR\tdirectionB\n" +
 	"\n" +
 	"\b_talk_usB\n" +
 	"\n" +
@@ -11369,23 +11390,24 @@ var file_ringfleet_peer_v1_peer_proto_depIdxs = []int32{
 	97,  // 83: ringfleet.peer.v1.LegSync.group:type_name -> ringfleet.peer.v1.CallGroup
 	100, // 84: ringfleet.peer.v1.LegSync.guests:type_name -> ringfleet.peer.v1.CallGuest
 	79,  // 85: ringfleet.peer.v1.LegSync.your_end:type_name -> ringfleet.peer.v1.LegEnd
-	6,   // 86: ringfleet.peer.v1.LegEnd.by:type_name -> ringfleet.peer.v1.Side
-	69,  // 87: ringfleet.peer.v1.DeviceCallsRequest.device:type_name -> ringfleet.peer.v1.DeviceName
-	23,  // 88: ringfleet.peer.v1.DeviceCallsRequest.adder:type_name -> ringfleet.peer.v1.Adder
-	23,  // 89: ringfleet.peer.v1.DeviceAdd.adder:type_name -> ringfleet.peer.v1.Adder
-	95,  // 90: ringfleet.peer.v1.StandingLimit.limit:type_name -> ringfleet.peer.v1.CallLimit
-	79,  // 91: ringfleet.peer.v1.CallOrder.end:type_name -> ringfleet.peer.v1.LegEnd
-	98,  // 92: ringfleet.peer.v1.CallGroup.members:type_name -> ringfleet.peer.v1.CallMember
-	99,  // 93: ringfleet.peer.v1.CallGroup.earlier:type_name -> ringfleet.peer.v1.CallTally
-	99,  // 94: ringfleet.peer.v1.CallMember.earlier:type_name -> ringfleet.peer.v1.CallTally
-	79,  // 95: ringfleet.peer.v1.CallMember.end:type_name -> ringfleet.peer.v1.LegEnd
-	97,  // 96: ringfleet.peer.v1.CallClaim.group:type_name -> ringfleet.peer.v1.CallGroup
-	97,  // 97: ringfleet.peer.v1.CallListing.group:type_name -> ringfleet.peer.v1.CallGroup
-	98,  // [98:98] is the sub-list for method output_type
-	98,  // [98:98] is the sub-list for method input_type
-	98,  // [98:98] is the sub-list for extension type_name
-	98,  // [98:98] is the sub-list for extension extendee
-	0,   // [0:98] is the sub-list for field type_name
+	21,  // 86: ringfleet.peer.v1.LegSync.direction:type_name -> ringfleet.peer.v1.Direction
+	6,   // 87: ringfleet.peer.v1.LegEnd.by:type_name -> ringfleet.peer.v1.Side
+	69,  // 88: ringfleet.peer.v1.DeviceCallsRequest.device:type_name -> ringfleet.peer.v1.DeviceName
+	23,  // 89: ringfleet.peer.v1.DeviceCallsRequest.adder:type_name -> ringfleet.peer.v1.Adder
+	23,  // 90: ringfleet.peer.v1.DeviceAdd.adder:type_name -> ringfleet.peer.v1.Adder
+	95,  // 91: ringfleet.peer.v1.StandingLimit.limit:type_name -> ringfleet.peer.v1.CallLimit
+	79,  // 92: ringfleet.peer.v1.CallOrder.end:type_name -> ringfleet.peer.v1.LegEnd
+	98,  // 93: ringfleet.peer.v1.CallGroup.members:type_name -> ringfleet.peer.v1.CallMember
+	99,  // 94: ringfleet.peer.v1.CallGroup.earlier:type_name -> ringfleet.peer.v1.CallTally
+	99,  // 95: ringfleet.peer.v1.CallMember.earlier:type_name -> ringfleet.peer.v1.CallTally
+	79,  // 96: ringfleet.peer.v1.CallMember.end:type_name -> ringfleet.peer.v1.LegEnd
+	97,  // 97: ringfleet.peer.v1.CallClaim.group:type_name -> ringfleet.peer.v1.CallGroup
+	97,  // 98: ringfleet.peer.v1.CallListing.group:type_name -> ringfleet.peer.v1.CallGroup
+	99,  // [99:99] is the sub-list for method output_type
+	99,  // [99:99] is the sub-list for method input_type
+	99,  // [99:99] is the sub-list for extension type_name
+	99,  // [99:99] is the sub-list for extension extendee
+	0,   // [0:99] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_peer_v1_peer_proto_init() }

@@ -289,6 +289,13 @@ func (m *Direction) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.Dialed) > 0 {
+		i -= len(m.Dialed)
+		copy(dAtA[i:], m.Dialed)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Dialed)))
+		i--
+		dAtA[i] = 0x42
+	}
 	if m.Wakeable {
 		i--
 		if m.Wakeable {
@@ -1898,6 +1905,18 @@ func (m *LegSync) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Direction != nil {
+		size, err := m.Direction.MarshalToSizedBufferVT(dAtA[:i])
+		if err != nil {
+			return 0, err
+		}
+		i -= size
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+		i--
+		dAtA[i] = 0x2
+		i--
+		dAtA[i] = 0xba
 	}
 	if m.TagAskedAgain {
 		i--
@@ -3642,6 +3661,10 @@ func (m *Direction) SizeVT() (n int) {
 	if m.Wakeable {
 		n += 2
 	}
+	l = len(m.Dialed)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -4427,6 +4450,10 @@ func (m *LegSync) SizeVT() (n int) {
 	}
 	if m.TagAskedAgain {
 		n += 3
+	}
+	if m.Direction != nil {
+		l = m.Direction.SizeVT()
+		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -5912,6 +5939,40 @@ func (m *Direction) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 				}
 			}
 			m.Wakeable = bool(v != 0)
+		case 8:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Dialed", wireType)
+			}
+			var byteLen int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				byteLen |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			if byteLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + byteLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.Dialed = append(m.Dialed[:0], dAtA[iNdEx:postIndex]...)
+			if m.Dialed == nil {
+				m.Dialed = []byte{}
+			}
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -10627,6 +10688,42 @@ func (m *LegSync) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 				}
 			}
 			m.TagAskedAgain = bool(v != 0)
+		case 39:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Direction", wireType)
+			}
+			var msglen int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				msglen |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			if msglen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + msglen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			if m.Direction == nil {
+				m.Direction = &Direction{}
+			}
+			if err := m.Direction.unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
+				return err
+			}
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -35,6 +35,11 @@ func (h *Handlers) knownAddress(ctx context.Context, terms *protocol.Terms) (*ap
 func (h *Handlers) sendToAddress(
 	ctx context.Context, r *apipb.SendInvitationRequest, address *protocol.Address,
 ) (*apipb.SendInvitationResponse, error) {
+	lookup, cancel := context.WithTimeout(ctx, historyWait)
+	defer cancel()
+	if h.config.RecordedAddress(lookup, invitation.User(r.GetCallee()), address.Group) { // other users may ring by now
+		return nil, keyInHistory()
+	}
 	team := &apipb.SendGroupRequest{
 		Caller: r.GetCaller(), Key: address.Group, Content: r.GetContent(), ChannelId: r.GetChannelId(),
 		Timers: r.GetTimers(), CallerName: r.GetCallerName(), CallerPicture: r.GetCallerPicture(), Video: r.GetVideo(),

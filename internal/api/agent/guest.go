@@ -299,15 +299,15 @@ func (g *guest) tell(ctx context.Context, member invitation.User, wait time.Dura
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	return g.call.agent.agents.config.Users.ExpectGuest(ctx, member, g.namedTerms(), wait, g.ring())
+	return g.call.agent.agents.config.Users.ExpectGuest(ctx, member, g.directedTerms(), wait, g.ring())
 }
 
-// namedTerms returns the terms from which the members learn that the call has an alias, even if the guest declines.
-func (g *guest) namedTerms() *protocol.Terms {
+// directedTerms returns the terms from which the members learn that the call has an alias or must use the relay, even
+// if the guest declines.
+func (g *guest) directedTerms() *protocol.Terms {
 	terms := g.terms
-	named := protocol.Direction{Callee: g.call.timeLimits()[terms.Callee].direction.Callee}.OrNil()
-	if named != nil {
-		terms.Adds = ticket.Directed(&protocol.Call{Callee: terms.Callee, Adds: terms.Adds}, named).Adds
+	if direction := g.call.timeLimits()[terms.Callee].direction.OrNil(); direction != nil {
+		terms.Adds = ticket.Directed(&protocol.Call{Callee: terms.Callee, Adds: terms.Adds}, direction).Adds
 	}
 	return &terms
 }

@@ -29,6 +29,8 @@ type Config struct {
 	WallClock func() time.Time
 	// Recorded returns the caller's final state of an invitation in the history, or LocalIdle.
 	Recorded func(context.Context, invitation.ID) (invitation.LocalState, invitation.Reason, error)
+	// RecordedAddress reports whether the history has a call to an address, whose team has this key.
+	RecordedAddress func(ctx context.Context, address invitation.User, group string) bool
 	// Unregister removes the push registrations of a session, and returns their number. known has the user's devices that
 	// have a home. unassigned is a device whose registration stays because it has no session, or "".
 	Unregister func(

@@ -36,6 +36,10 @@ func (h *Handlers) checkUnused(ctx context.Context, key callKey, callees ...invi
 	if !recorded || h.agents.knows(key) { // a concurrent request may have made the call during the lookup
 		return nil
 	}
+	return keyInHistory()
+}
+
+func keyInHistory() error {
 	return apierror.Call(invitation.AlreadyEnd, "the history has a call with this key: use another key for a new call")
 }
 

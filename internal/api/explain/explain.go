@@ -101,7 +101,7 @@ func sentence(text string) string { return strings.TrimSuffix(text, ".") + "." }
 
 // endings describe the reasons for which an invitation ends.
 var endings = map[clientpb.Reason]string{
-	clientpb.Reason_REASON_CALLER_CANCELED:      "The caller canceled.",
+	clientpb.Reason_REASON_CALLER_CANCELED:      "The caller or the back end canceled.",
 	clientpb.Reason_REASON_CALLER_LOGGED_OUT:    "The caller's device logged out.",
 	clientpb.Reason_REASON_CALLER_GONE:          "The caller's device lost its connection and did not come back.",
 	clientpb.Reason_REASON_CALLEE_OFFLINE:       "The user was offline: no device connected in time.",

@@ -23,7 +23,7 @@ func page(t *testing.T, name string) string {
 // foreign has the flags of other programs in the pages.
 const foreign = " --api --content --data-urlencode --defaults --domain --from --host --insecure --key --listen " +
 	"--allow-git --now --output --output-json --response --secret-file --storage --subjects --target --to --token --user " +
-	"--calls --self-host --users "
+	"--calls --self-host --tag --users "
 
 // TestDocumentedNames: each setting and metric in a page is in docs/operators/reference.md, which is generated.
 func TestDocumentedNames(t *testing.T) {

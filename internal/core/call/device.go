@@ -75,7 +75,7 @@ func reportedLeg(s *Step, h *Home, r *protocol.Leg) *leg {
 	l := newLeg(s, h, r.ID, r.Side, facts.Device{User: r.Peer, Name: r.PeerDevice})
 	l.own.LegID = r.LegID
 	l.beginSighting(r)
-	l.takeRole(s, s.Home.RoleIn(r.ID))
+	l.takeDirection(s, s.Home.DirectionOf(r.ID))
 	joins := r.Replaces != 0
 	switch terms, _ := s.Home.Addition(r.ID); {
 	case r.Group != nil || terms != nil:

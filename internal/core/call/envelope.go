@@ -61,6 +61,8 @@ type Sync struct {
 	Event   Event
 
 	Identity ticket.Identity // zero in a group, whose charter has it
+	// Direction is what may-invite has directed for a call of two, or nil.
+	Direction *protocol.Direction
 	// TagAskedAgain is set if the tag in Identity is from a repeated question to may-invite (tag.go).
 	TagAskedAgain bool
 	// Observations is the encoded log of an answered call of two. Nodes of earlier releases send none.

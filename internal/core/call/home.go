@@ -109,7 +109,7 @@ func (h *Home) Checked(s *Step, c *Check, v Verdict) {
 		case c.Call != nil:
 			l.checkedInProgress(s, c, v)
 		default:
-			l.takeRole(s, v.Direction.Role(l.side))
+			l.takeDirection(s, v.Direction)
 			l.checked(s.Now, v)
 		}
 		h.update(s, l)

@@ -213,6 +213,7 @@ func (l *leg) sync(now Time, p *peer) *Sync {
 	}
 	if l.group == nil {
 		m.Identity, m.TagAskedAgain = l.identity, l.trust.tagAskedAgain
+		m.Direction = l.direction
 	}
 	if l.own.Vacated != 0 {
 		m.VacantFor = now.Sub(l.own.vacatedAt)

@@ -325,6 +325,7 @@ func (l *leg) inherit(s *Step, e *Envelope) {
 		return
 	}
 	l.identity = in.Identity
+	l.takeDirection(s, in.Direction)
 	l.adoptDetails(s)
 	p := l.partner()
 	*p = newPeer(s.Now, e.From.Device)

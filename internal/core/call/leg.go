@@ -23,6 +23,8 @@ type leg struct {
 
 	identity ticket.Identity // of a call of two; see identity.go
 	directed *protocol.Role  // nil: the leg has no role; see role.go
+	// direction has the roles of both sides of a call of two, or is nil. The other home may have no other source.
+	direction *protocol.Direction
 
 	own seat
 	// peers are the other seats, and a call of two has at least one. While the invitation rings, a caller has an entry

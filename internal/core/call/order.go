@@ -115,7 +115,8 @@ func (o *Order) endsForAll(in *Sync, user invitation.User) bool {
 		return false
 	}
 	if !o.ID.IsZero() {
-		return o.ID == in.ID && pseudonym.Covers(o.Device, user, pseudonym.Ending(user, ""))
+		named := o.ID == in.ID || o.ID == in.Direction.OrZero().Dialed
+		return named && pseudonym.Covers(o.Device, user, pseudonym.Ending(user, ""))
 	}
 	tag := in.Identity.Tag
 	if in.Group != nil {

@@ -9,8 +9,8 @@ import (
 )
 
 // The back end can give a user another name and picture in one call, and can demand the relay. A leg has this role from
-// its invitation, from its ticket or from the seat that it takes over, and never from its device. A home that has none
-// of these sources has it from its own question to may-invite.
+// its invitation, from its ticket or from another leg, and never from its device. If no home of the call has
+// such a source, the role comes from a new question to may-invite.
 
 // role returns the zero value for most legs.
 func (l *leg) role() protocol.Role {
@@ -32,6 +32,28 @@ func (l *leg) takeRole(s *Step, r protocol.Role) {
 		l.adoptDetails(s)
 		l.changed()
 	}
+}
+
+// takeDirection takes the leg's role from the direction of a call of two, which may be nil. The first direction wins.
+func (l *leg) takeDirection(s *Step, d *protocol.Direction) {
+	if d == nil || l.direction != nil {
+		return
+	}
+	l.direction = d
+	l.takeRole(s, d.Role(l.side))
+	l.changed()
+}
+
+// takeTicketRoles applies the roles in a genuine ticket.
+func (l *leg) takeTicketRoles(s *Step, t *ticket.Ticket) {
+	l.takeRole(s, t.Roles.Own)
+	d := protocol.Direction{
+		Dialed: t.Roles.Dialed, Caller: t.Roles.Own.Profile, Callee: t.Roles.Other, RelayOnly: t.Roles.Own.RelayOnly,
+	}
+	if l.side == invitation.Callee {
+		d.Caller, d.Callee = d.Callee, d.Caller
+	}
+	l.takeDirection(s, d.OrNil())
 }
 
 // profile returns the name and the picture that the other users of the call see.

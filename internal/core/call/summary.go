@@ -18,7 +18,8 @@ type Summary struct {
 	Talk          time.Duration
 	MaxTalk       time.Duration // 0: no limit
 	Tag           string
-	Connected     bool // the device is connected
+	Dialed        invitation.ID // see [protocol.Direction]
+	Connected     bool          // the device is connected
 	PeerConnected bool
 	Unsupported   bool // the other side uses invitations only
 	Dormant       bool // the call may have ended elsewhere, so lists leave it out; see pause.go
@@ -49,7 +50,7 @@ func (h *Home) Calls(s *Step) []Summary {
 		c := Summary{
 			ID: l.id, Side: l.side, Talk: l.own.clock(s.Now), MaxTalk: l.limit.MaxTalk, Connected: !l.deviceAbsent(),
 			Hold: l.own.Hold, Media: l.own.Media, Inputs: l.own.Inputs, Quality: l.own.Quality, Dormant: l.dormant(s.Now),
-			CallID: l.callID(), Tag: l.tag(),
+			CallID: l.callID(), Tag: l.tag(), Dialed: l.direction.OrZero().Dialed,
 		}
 		// A device whose login was ended while it was away brings back a call that only its ticket knows.
 		onlyTicket := l.stage == vacant && !l.anyPeer((*peer).heard) && !l.may(standing.ListVacant)

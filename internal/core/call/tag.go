@@ -53,14 +53,17 @@ func (l *leg) takeInvitationTag(s *Step) {
 }
 
 // recallTag takes the tag from a genuine ticket that gives no seat to a leg of a call of two. It has expired, or the
-// call has become a group, which the device does not report. t may be nil.
+// call has become a group, which the device does not report. t may be nil. The ticket may be from an earlier call with
+// the same id, so its tag gives way to the tag of the other side's home.
 func (l *leg) recallTag(t *ticket.Ticket) {
+	if t == nil || l.identity.Tag != "" {
+		return
+	}
 	switch {
-	case t == nil:
 	case t.Group != nil && t.Group.ID == l.id && t.Group.Began(l.link.peer):
-		l.identity.Tag = cmp.Or(l.identity.Tag, t.Group.Tag)
+		l.identity.Tag, l.trust.tagAskedAgain = t.Group.Tag, true
 	case l.fits(t):
-		l.identity.Tag = cmp.Or(l.identity.Tag, t.Identity.Tag)
+		l.identity.Tag, l.trust.tagAskedAgain = t.Identity.Tag, true
 	}
 }
 

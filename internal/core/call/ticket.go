@@ -97,14 +97,14 @@ func (l *leg) holder() ticket.Holder {
 func (l *leg) ticket(s *Step) string {
 	t := ticket.Ticket{
 		IssuedAt: s.WallClock, Rank: l.own.Rank, Talk: l.own.clock(s.Now), MaxTalk: l.limit.MaxTalk,
-		LimitVersion: l.limit.Version, Roles: ticket.Roles{Own: l.role()},
+		LimitVersion: l.limit.Version, Roles: ticket.Roles{Own: l.role(), Dialed: l.direction.OrZero().Dialed},
 	}
 	if l.group != nil {
 		t.Group, t.Arrived = l.shareRoster(s.Now), l.may(standing.Report)
 		t.Rings = l.heldRings(s.Now)
 		return s.Sealer.Seal(*s.Config.Keys, l.holder(), &t)
 	}
-	t.Identity, t.Roles.Other = l.identity, l.peers[0].Details.alias()
+	t.Identity, t.Roles.Other = l.identity, l.direction.Role(opposite(l.side)).Profile
 	t.Marks = l.log.EncodeMarks(l.stayKey(), l.peers[0].stayKey())
 	t.Others = make([]ticket.Seat, len(l.peers))
 	for i := range l.peers {
@@ -139,7 +139,7 @@ func fromFuture(age time.Duration) bool { return age < -ticketMargin }
 func (l *leg) redeem(s *Step, text string) {
 	t, age := l.openTicket(s, text)
 	if t != nil {
-		l.takeRole(s, t.Roles.Own)
+		l.takeTicketRoles(s, t)
 	}
 	switch {
 	case t != nil && l.fits(t) && valid(s, t, age):

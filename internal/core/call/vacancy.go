@@ -47,6 +47,7 @@ func (l *leg) handOver(s *Step) {
 			ID: l.id, Side: opposite(l.side), Version: p.version, Seen: l.version, Permitted: true, Limit: l.limit,
 			Own: p.describe(s.Now), Yours: own, Away: since != 0, AwayFor: s.Now.Sub(cmp.Or(since, s.Now)),
 			Identity: l.identity, TagAskedAgain: l.trust.tagAskedAgain, Observations: l.shareLog(s.Now),
+			Direction: l.direction,
 		}}))
 	}
 }

@@ -14,17 +14,17 @@ func (h *Home) wouldLeak(d *protocol.Direction) bool {
 	return d.OrZero().RelayOnly && !h.ObeysRelayOnly()
 }
 
-// RoleIn returns the role of the device's user in the call that follows an invitation. It is the zero value if the home
-// does not have the invitation.
-func (h *Home) RoleIn(id invitation.ID) protocol.Role {
+// DirectionOf returns the direction of an invitation from or to the device. It is nil if the invitation has none, or if
+// the home does not have it.
+func (h *Home) DirectionOf(id invitation.ID) *protocol.Direction {
 	if i, known := h.findOutgoing(id); known {
-		return h.outgoing[i].direction.Role(invitation.Caller)
+		return h.outgoing[i].direction
 	}
 	if c := h.find(id); c != nil && c.facts.Invite != nil {
-		return c.facts.Invite.Direction.Role(invitation.Callee)
+		return c.facts.Invite.Direction
 	}
 	if kept := h.unopenedTerms(id); kept != nil {
-		return kept.Direction.Role(invitation.Callee)
+		return kept.Direction
 	}
-	return protocol.Role{}
+	return nil
 }

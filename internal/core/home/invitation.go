@@ -192,7 +192,7 @@ func (v *Invitation) merge(theirs facts.Facts) {
 	if bringsTerms && f.CallerEnd != invitation.LocalIdle {
 		v.endedFirst = true
 	}
-	v.restoreTag(theirs.Invite)
+	v.restoreDecision(theirs.Invite)
 	place := f.Caller
 	if f.Merge(&theirs) {
 		v.retry = retry{}
@@ -203,16 +203,19 @@ func (v *Invitation) merge(theirs facts.Facts) {
 	}
 }
 
-// restoreTag gives a resumed invitation the tag with which it has reached the callee. The node has asked may-invite
-// again about the resumed send, and may have got another tag. first may be nil.
-func (v *Invitation) restoreTag(first *protocol.Terms) {
+// restoreDecision gives a resumed invitation the tag and the direction with which it has reached the callee. The node
+// has asked may-invite again about the resumed send, and may have got another answer, or none. first may be nil.
+func (v *Invitation) restoreDecision(first *protocol.Terms) {
 	own := v.facts.Invite
 	if v.sentHere || own == nil || first == nil {
 		return
 	}
-	if first.Tag != "" && first.Tag != own.Tag && own.Repeats(first) {
-		restored := *own
-		restored.Tag = first.Tag
+	restored := *own
+	restored.Tag = cmp.Or(first.Tag, own.Tag)
+	if first.Direction != nil && *first.Direction != own.Direction.OrZero() {
+		restored.Direction, restored.Profile = first.Direction, first.Profile
+	}
+	if restored != *own && own.Repeats(first) {
 		v.facts.Invite = &restored
 	}
 }

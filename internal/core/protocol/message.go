@@ -76,7 +76,7 @@ func (c *Call) About(user invitation.User, device invitation.Device) invitation.
 // Parties returns the terms that name the invitation of a send: its id, its users, its group call and its tag.
 func (c *Call) Parties(user invitation.User, device invitation.Device) *Terms {
 	return &Terms{
-		ID: c.About(user, device), Caller: user, Callee: c.Callee, Adds: c.Adds, Tag: c.Tag, Group: c.Group,
+		ID: c.About(user, device), Caller: user, Callee: c.Callee, Adds: c.Adds, Tag: c.Tag,
 		Direction: c.Direction,
 	}
 }

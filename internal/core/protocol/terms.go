@@ -34,7 +34,7 @@ func (t *Terms) IDs() []invitation.ID {
 	if t.Adds != nil && t.Adds.Roster != nil {
 		return []invitation.ID{t.ID, t.Adds.Roster.ID}
 	}
-	if dialed, err := invitation.ParseID(t.Group); err == nil && t.Direction.OrZero().Address != "" {
+	if dialed := t.Direction.OrZero().Dialed; !dialed.IsZero() {
 		return []invitation.ID{t.ID, dialed}
 	}
 	return []invitation.ID{t.ID}

@@ -45,7 +45,8 @@ var callerRate = ratelimit.Limit{PerSecond: 10.0 / 60, Burst: 20}
 type Store interface {
 	AddTraces(ctx context.Context, traces []sqlstore.Trace, gaps sqlstore.Gaps) error
 	Traces(ctx context.Context, q sqlstore.TraceQuery) ([][]byte, error)
-	TraceGap(ctx context.Context, user invitation.User) (time.Time, error)
+	TraceGap(ctx context.Context, user invitation.User, everybodySince time.Time) (time.Time, error)
+	ErasedAt(ctx context.Context, users []invitation.User) (map[invitation.User]time.Time, error)
 	Retention() time.Duration
 }
 

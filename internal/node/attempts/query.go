@@ -83,7 +83,34 @@ func (l *Log) list(
 		)
 	})
 	out.Attempts = slices.CompactFunc(out.Attempts, func(a, b *peerpb.Attempt) bool { return proto.Equal(a, b) })
+	l.dropErased(ctx, out)
 	return out
+}
+
+// dropErased removes the traces of erased users. A node that was cut off during an erasure still has them in its memory.
+func (l *Log) dropErased(ctx context.Context, list *peerpb.AttemptList) {
+	if l.config.Store == nil || list.GetStoreDown() {
+		return
+	}
+	var users []invitation.User
+	for _, trace := range list.GetAttempts() {
+		users = append(users, invitation.User(trace.GetCaller()), invitation.User(trace.GetCallee()))
+	}
+	erased, err := l.config.Store.ErasedAt(ctx, users)
+	list.StoreDown = err != nil
+	list.Attempts = slices.DeleteFunc(list.GetAttempts(), func(trace *peerpb.Attempt) bool {
+		caller, callee := invitation.User(trace.GetCaller()), invitation.User(trace.GetCallee())
+		return !timeOf(trace).After(erased[caller]) || !timeOf(trace).After(erased[callee])
+	})
+}
+
+// everybodySince returns from when on a gap that may concern any user matters for a query. One caller can cause such a
+// gap, so it must not mark all answers until it expires.
+func (l *Log) everybodySince(q *peerpb.AttemptQuery) time.Time {
+	if q.GetSinceTimeMs() != 0 {
+		return rpc.TimeOf(q.GetSinceTimeMs())
+	}
+	return l.config.WallClock().Add(-keepTime)
 }
 
 // listHere answers from this node's memory.
@@ -104,7 +131,10 @@ func (l *Log) listHere(_ context.Context, q *peerpb.AttemptQuery) (*peerpb.Attem
 	if l.unsaved.failing {
 		out.UnsavedNodes = []string{l.config.Self}
 	}
-	out.DroppedUntilTimeMs = max(out.DroppedUntilTimeMs, rpc.TimeMs(l.gaps[slot]), rpc.TimeMs(l.gaps[sqlstore.EverySlot]))
+	out.DroppedUntilTimeMs = max(out.DroppedUntilTimeMs, rpc.TimeMs(l.gaps[slot]))
+	if until := l.gaps[sqlstore.EverySlot]; !until.Before(l.everybodySince(q)) {
+		out.DroppedUntilTimeMs = max(out.DroppedUntilTimeMs, rpc.TimeMs(until))
+	}
 	others := 0 // the attempts of the user as a caller are bounded anyway
 	for e := l.kept.Back(); e != nil; e = e.Prev() {
 		trace := attemptIn(e)
@@ -143,7 +173,7 @@ func (l *Log) listSaved(ctx context.Context, q *peerpb.AttemptQuery) *peerpb.Att
 			return out
 		}
 	}
-	gap, err := l.config.Store.TraceGap(ctx, invitation.User(q.GetUser()))
+	gap, err := l.config.Store.TraceGap(ctx, invitation.User(q.GetUser()), l.everybodySince(q))
 	out.DroppedUntilTimeMs, out.StoreDown = rpc.TimeMs(gap), err != nil
 	return out
 }

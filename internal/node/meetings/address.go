@@ -5,10 +5,27 @@ import (
 	"errors"
 	"log/slog"
 	"slices"
+	"time"
 
 	"github.com/ringfleet/ringfleet/internal/sys/fair"
+	"github.com/ringfleet/ringfleet/internal/sys/ratelimit"
 	"github.com/ringfleet/ringfleet/invitation"
 )
+
+// addressLimit bounds the questions about the users of addresses that one caller causes. A device can drop an address
+// without a ring, so the send rate does not count these questions.
+var addressLimit = ratelimit.Limit{PerSecond: 50, Burst: 4 * invitation.MaxRing}
+
+// mayAsk counts some questions toward addressLimit, and reports whether all are within it.
+func (e enforcer) mayAsk(caller invitation.User, questions int) bool {
+	now := time.Since(e.started)
+	for range questions {
+		if e.addressRate.Take(now, caller) > 0 {
+			return false
+		}
+	}
+	return true
+}
 
 // askAboutPair asks a question without a Call. If the answer names the users of an address, it leaves out the users
 // whom the caller may not meet.
@@ -22,6 +39,9 @@ func (e enforcer) askAboutPair(ctx context.Context, q invitation.Question) (invi
 		return d, nil
 	}
 	questions := questionsForAddress(q, &d)
+	if !q.ByAPI && !e.mayAsk(q.Caller, len(questions)) {
+		return invitation.Decision{Tag: d.Tag}, errors.Join(ErrPairRefused, invitation.SendRate.Refusal())
+	}
 	allowed := &invitation.Address{}
 	var failure error
 	for i, a := range e.askAll(ctx, questions) {

@@ -7,9 +7,11 @@ import (
 	"errors"
 	"log/slog"
 	"sync"
+	"time"
 
 	"github.com/ringfleet/ringfleet/internal/sys/fair"
 	"github.com/ringfleet/ringfleet/internal/sys/logsample"
+	"github.com/ringfleet/ringfleet/internal/sys/ratelimit"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -30,12 +32,18 @@ type Config struct {
 // Enforce returns a hook that allows a question with a Call only if config.Hook also allows each of its pairs. It asks
 // all questions at once, so they share one timeout.
 func Enforce(config Config) Hook {
-	e := enforcer{config, logsample.New(config.Logger)}
+	e := enforcer{
+		Config: config, log: logsample.New(config.Logger),
+		started: time.Now(), addressRate: &ratelimit.Keyed[invitation.User]{Limit: addressLimit},
+	}
 	return func(ctx context.Context, q invitation.Question) (invitation.Decision, error) {
 		if q.Call == nil {
 			return e.askAboutPair(ctx, q)
 		}
 		answers := e.askAll(ctx, questionsFor(q))
+		if q.Purpose != invitation.PurposeCall && !q.InProgress { // the members already know the caller by a profile
+			answers[0].decision.CallerProfile = invitation.Profile{}
+		}
 		return e.combine(answers[0], answers[1:])
 	}
 }
@@ -43,6 +51,9 @@ func Enforce(config Config) Hook {
 type enforcer struct {
 	Config
 	log *logsample.Logger
+
+	started     time.Time
+	addressRate *ratelimit.Keyed[invitation.User] // by the caller
 }
 
 // questionsFor returns the main question, and then a question for each pair that the main question does not name.

@@ -64,7 +64,8 @@ func (u *Users) endAtAnyStage(ctx context.Context, r *apipb.EndCallsRequest) (*a
 		late, callsErr = u.endAnswered(ctx, user, end)
 		calls = append(calls, late...)
 	}
-	u.endElsewhere(ctx, end.Text, slices.Concat(stopped.accepted, otherMembers(user, calls), u.callsOfAPI(user, end)))
+	ofAPI := u.callsOfAPI(ctx, user, end)
+	u.endElsewhere(ctx, end.Text, slices.Concat(stopped.accepted, otherMembers(user, calls), ofAPI))
 
 	awaitCopy(ctx)
 	sleep.For(ctx, time.Until(earliestResponse))
@@ -148,13 +149,18 @@ func otherMembers(user invitation.User, calls []*apipb.Call) (members []answered
 	return members
 }
 
-// callsOfAPI returns the other sides of the calls that the API has recently placed or accepted for a user. No device
-// of the user has such a call.
-func (u *Users) callsOfAPI(user invitation.User, end *orders.End) (calls []answeredCall) {
+// callsOfAPI returns the other sides of the calls that the API has placed or accepted for a user. No device of the user
+// has such a call, so only its outcome and the history name it.
+func (u *Users) callsOfAPI(ctx context.Context, user invitation.User, end *orders.End) (calls []answeredCall) {
 	accepted := func(o *outcomes.Outcome) bool {
-		return o.Outcome == invitation.Accepted && o.Roster == nil && matches(end, o.Tag, o.ID)
+		ids := []invitation.ID{o.ID}
+		if dialed, err := invitation.ParseID(o.Group); err == nil && o.Address != "" {
+			ids = append(ids, dialed)
+		}
+		return o.Outcome == invitation.Accepted && o.Roster == nil && matches(end, o.Tag, ids...)
 	}
-	for _, o := range u.Outcomes.List(accepted, user, outcomes.Point{}, outcomes.DefaultPerUser) {
+	recent := u.Outcomes.List(accepted, user, outcomes.Point{}, outcomes.DefaultPerUser)
+	for _, o := range append(recent, u.OpenRecords(ctx, user, end.Tag, end.ID)...) {
 		switch {
 		case o.Caller == user && o.CallerDevice == invitation.Agent:
 			calls = append(calls, answeredCall{o.Callee, o.ID})

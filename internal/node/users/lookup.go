@@ -28,19 +28,21 @@ import (
 
 // Users implements agent.Users, and answers other nodes' queries about users. All fields are required.
 type Users struct {
-	Self      string // this node's name
-	Homes     *homes.Host
-	Peers     *peers.Peers
-	Remote    *rpc.Nodes
-	Outcomes  *outcomes.Store
-	Locations *Locations
-	Orders    *orders.Orders
-	Replicas  *replication.Group
-	Grace     time.Duration
-	CallGrace time.Duration
-	Linger    time.Duration     // how long the outcomes of invitations are remembered
-	Timers    invitation.Timers // the deployment's
-	HasRooms  bool              // calls have rooms on a LiveKit server
+	Self     string // this node's name
+	Homes    *homes.Host
+	Peers    *peers.Peers
+	Remote   *rpc.Nodes
+	Outcomes *outcomes.Store
+	// OpenRecords is the method of storage.Storage.
+	OpenRecords func(ctx context.Context, user invitation.User, tag string, id invitation.ID) []outcomes.Outcome
+	Locations   *Locations
+	Orders      *orders.Orders
+	Replicas    *replication.Group
+	Grace       time.Duration
+	CallGrace   time.Duration
+	Linger      time.Duration     // how long the outcomes of invitations are remembered
+	Timers      invitation.Timers // the deployment's
+	HasRooms    bool              // calls have rooms on a LiveKit server
 
 	WallClock    func() time.Time
 	DoNotDisturb func(invitation.User) facts.Busy // for a user in this node's part of the directory

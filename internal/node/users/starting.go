@@ -23,6 +23,9 @@ func selects(r *peerpb.DeviceCallsRequest, c *call.Summary) bool {
 		return false
 	}
 	only := r.GetInvitationId()
+	if !c.Dialed.IsZero() && slices.Equal(only, c.Dialed[:]) {
+		return true
+	}
 	return len(only) == 0 || slices.Equal(only, c.ID[:]) || slices.Equal(only, c.CallID[:])
 }
 

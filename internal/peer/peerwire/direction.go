@@ -14,6 +14,7 @@ func DirectionMessage(d *protocol.Direction) *peerpb.Direction {
 	return &peerpb.Direction{
 		Address: string(d.Address), CallerName: d.Caller.Name, CallerPicture: d.Caller.Picture,
 		CalleeName: d.Callee.Name, CalleePicture: d.Callee.Picture, RelayOnly: d.RelayOnly, Wakeable: d.Wakeable,
+		Dialed: idBytes(d.Dialed),
 	}
 }
 
@@ -22,7 +23,9 @@ func DirectionOf(p *peerpb.Direction) *protocol.Direction {
 	if p == nil {
 		return nil
 	}
+	dialed, _ := parseID(p.GetDialed()) // a malformed id names no call
 	return &protocol.Direction{
+		Dialed:    dialed,
 		Address:   invitation.User(p.GetAddress()),
 		Caller:    invitation.Profile{Name: p.GetCallerName(), Picture: p.GetCallerPicture()},
 		Callee:    invitation.Profile{Name: p.GetCalleeName(), Picture: p.GetCalleePicture()},

@@ -25,7 +25,7 @@ var addressedOutcomes = []outcomes.Outcome{
 }
 
 var sampleDirection = protocol.Direction{
-	Address: "support", RelayOnly: true, Wakeable: true,
+	Address: "support", Dialed: sampleID, RelayOnly: true, Wakeable: true,
 	Caller: invitation.Profile{Name: "Your rider", Picture: "https://example.com/rider"},
 	Callee: invitation.Profile{Name: "Support", Picture: "https://example.com/support"},
 }
@@ -55,6 +55,10 @@ func init() {
 			Members: []ticket.Member{{User: "bob"}},
 		}},
 	}}}
+	pair := &call.Sync{
+		ID: sampleID, Side: invitation.Callee, Own: call.Seat{Occupant: call.Occupant{LegID: 7}}, Direction: &sampleDirection,
+	}
+	samples["call_sync_direction"] = sample{peerwire.KindCall, &call.Envelope{From: aliceHome, To: bobHome, Sync: pair}}
 	eventSamples["addressed"] = &protocol.Undelivered{Event: protocol.Event{
 		Kind: invitation.EventEnded, ID: sampleID, Caller: "alice", Address: "support",
 	}}

@@ -148,6 +148,9 @@ func legSyncIsUTF8(s *peerpb.LegSync) bool {
 			return false
 		}
 	}
+	if d := s.GetDirection(); d != nil && !directionIsUTF8(d) {
+		return false
+	}
 	return seatIsUTF8(s.GetOwn()) && seatIsUTF8(s.GetYours()) && groupIsUTF8(s.GetGroup()) &&
 		allUTF8(s.GetEnd().GetText(), s.GetYourEnd().GetText(), s.GetChannelId(), s.GetTag())
 }

@@ -47,9 +47,15 @@ func EncodeDecision(d invitation.Decision, err error) *peerpb.HookAnswer {
 	if err != nil {
 		return &peerpb.HookAnswer{Failed: true, Message: valid(err.Error())}
 	}
+	validProfile := func(p invitation.Profile) invitation.Profile { // the gateway checks the rest
+		return invitation.Profile{Name: strings.ToValidUTF8(p.Name, " "), Picture: strings.ToValidUTF8(p.Picture, " ")}
+	}
+	direction := protocol.Direction{
+		Caller: validProfile(d.CallerProfile), Callee: validProfile(d.CalleeProfile), RelayOnly: d.RelayOnly,
+	}
 	answer := &peerpb.HookAnswer{
 		Allow: d.Allow, MaxTalkNs: int64(d.MaxTalk), MaxStayNs: int64(d.MaxStay),
-		Tag: []byte(d.Tag), Direction: DirectionMessage(protocol.DirectionOf(&d)),
+		Tag: []byte(d.Tag), Direction: DirectionMessage(direction.OrNil()),
 	}
 	if d.Address != nil {
 		answer.IsAddress, answer.PlacesKey, answer.PlacesMax = true, []byte(d.Places.Key), int64(d.Places.Max)

@@ -30,6 +30,7 @@ func legSyncMessage(s *call.Sync) *peerpb.LegSync {
 		p.VacantUs = microseconds(s.VacantFor)
 		p.Serial, p.ChannelId = s.Identity.Serial, s.Identity.ChannelID
 		p.Tag, p.TagAskedAgain = s.Identity.Tag, s.TagAskedAgain
+		p.Direction = DirectionMessage(s.Direction)
 		p.LimitUs, p.LimitVersion = microseconds(s.Limit.MaxTalk), s.Limit.Version
 		p.EventGrade, p.EventTalkUs = uint32(s.Event.Grade), microseconds(s.Event.Talk)
 	}
@@ -57,7 +58,7 @@ func legSyncOf(p *peerpb.LegSync) (*call.Sync, error) {
 		s.NoOrders, s.Inquiry = p.GetNoOrders(), p.GetInquiry()
 		s.VacantFor = duration(p.GetVacantUs())
 		s.Identity = ticket.Identity{Serial: p.GetSerial(), ChannelID: p.GetChannelId(), Tag: p.GetTag()}
-		s.TagAskedAgain = p.GetTagAskedAgain()
+		s.TagAskedAgain, s.Direction = p.GetTagAskedAgain(), DirectionOf(p.GetDirection())
 		s.Limit = call.Limit{MaxTalk: duration(p.GetLimitUs()), Version: p.GetLimitVersion()}
 		s.Own, errs[3] = seatOf(p.GetOwn())
 		s.Yours, errs[4] = seatOf(p.GetYours())

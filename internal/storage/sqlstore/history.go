@@ -114,6 +114,9 @@ type Query struct {
 	ID invitation.ID
 	// Tag selects the records with exactly this tag.
 	Tag string
+	// Address selects, together with Group, the records of one call to an address.
+	Address invitation.User
+	Group   string
 	// WithoutDeleted leaves out the calls that User has deleted; see [Store.MarkDeleted].
 	WithoutDeleted bool
 }
@@ -194,6 +197,9 @@ func (q Query) sql(d Dialect, exceptCallers []string) (query string, args argume
 	}
 	if q.Tag != "" { // the first condition lets the planner use the partial index
 		where += " AND tag <> '' AND tag = " + arg(q.Tag)
+	}
+	if q.Address != "" {
+		where += " AND address <> '' AND address = " + arg(string(q.Address)) + " AND group_key = " + arg(q.Group)
 	}
 	where += " AND " + notErased + q.andNotDeleted(&args)
 	if q.Unanswered {

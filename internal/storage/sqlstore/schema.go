@@ -395,7 +395,7 @@ var migrations = []migration{{
 	minReader: 1,
 	statements: []string{
 		`ALTER TABLE ringfleet_history ADD COLUMN {unless present} address {key} NOT NULL DEFAULT ''`,
-		`CREATE INDEX IF NOT EXISTS ringfleet_history_address ON ringfleet_history (address) WHERE address <> ''`,
+		`CREATE INDEX IF NOT EXISTS ringfleet_history_address ON ringfleet_history (address, group_key) WHERE address <> ''`,
 	},
 }}
 

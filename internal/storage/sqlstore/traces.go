@@ -175,21 +175,50 @@ func (s *Store) Traces(ctx context.Context, q TraceQuery) (data [][]byte, err er
 	return data, err
 }
 
-// TraceGap returns the time up to which traces from or to a user may have been dropped, or the zero time.
-func (s *Store) TraceGap(ctx context.Context, user invitation.User) (time.Time, error) {
+// TraceGap returns the time up to which traces from or to a user may have been dropped, or the zero time. It ignores
+// a gap in [EverySlot] that has ended before everybodySince.
+func (s *Store) TraceGap(ctx context.Context, user invitation.User, everybodySince time.Time) (time.Time, error) {
 	var until int64
 	err := s.do(ctx, opReadHistory, "", func() error {
 		return s.config.DB.QueryRowContext(ctx,
-			`SELECT coalesce(max(until_at), 0) FROM ringfleet_trace_gaps WHERE slot IN ($1, $2)`,
-			SlotOf(user), EverySlot).Scan(&until)
+			`SELECT coalesce(max(until_at), 0) FROM ringfleet_trace_gaps WHERE slot = $1 OR (slot = $2 AND until_at >= $3)`,
+			SlotOf(user), EverySlot, everybodySince.UnixMilli()).Scan(&until)
 	})
 	return fromMillis(until), err
 }
 
-// eraseTraces deletes the traces that the erasure of a user covers.
+// ErasedAt returns the time of the erasure of each of the users who were recently erased.
+func (s *Store) ErasedAt(ctx context.Context, users []invitation.User) (map[invitation.User]time.Time, error) {
+	erased := map[invitation.User]time.Time{}
+	err := s.do(ctx, opReadHistory, "", func() error {
+		for chunk := range slices.Chunk(users, maxBatchRows) {
+			byHash := map[string]invitation.User{}
+			var hashes []any
+			for _, user := range chunk {
+				byHash[hashOf(user)], hashes = user, append(hashes, hashOf(user))
+			}
+			var args arguments
+			list := args.add(hashes...)
+			_, err := collect(ctx, s.config.DB, func(rows *sql.Rows) (none struct{}, err error) {
+				var hash string
+				var at int64
+				err = rows.Scan(&hash, &at)
+				erased[byHash[hash]] = fromMillis(at)
+				return none, err
+			}, `SELECT user_hash, erased_at FROM ringfleet_erasures WHERE user_hash IN (`+list+`)`, args...)
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	return erased, err
+}
+
+// eraseTraces deletes all traces of a user, also if the clock of their node was ahead of the erasure.
 func (s *Store) eraseTraces(ctx context.Context, user invitation.User) error {
 	for _, column := range []string{"caller_hash", "callee_hash"} {
-		_, err := s.deleteAll(ctx, opErase, "ringfleet_traces", traceKey, column+" = $1 AND "+erasedTrace, hashOf(user))
+		_, err := s.deleteAll(ctx, opErase, "ringfleet_traces", traceKey, column+" = $1", hashOf(user))
 		if err != nil {
 			return err
 		}

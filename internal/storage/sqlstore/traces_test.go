@@ -35,7 +35,7 @@ func attempts(t *testing.T, s *sqlstore.Store, q sqlstore.TraceQuery) string {
 
 func gapOf(t *testing.T, s *sqlstore.Store, user invitation.User) int64 {
 	t.Helper()
-	until, err := s.TraceGap(t.Context(), user)
+	until, err := s.TraceGap(t.Context(), user, time.Time{})
 	must(t, err)
 	return max(until.UnixMilli(), 0)
 }

@@ -10,8 +10,9 @@ import (
 
 // Roles are the parts of a call's [protocol.Direction] that outlast its invitation.
 type Roles struct {
-	Own   protocol.Role
-	Other invitation.Profile // in a call of two: the profile that may-invite has given to the other user
+	Own    protocol.Role
+	Other  invitation.Profile // in a call of two: the profile that may-invite has given to the other user
+	Dialed invitation.ID      // see [protocol.Direction]
 }
 
 // rolesMark begins the content of a ticket that has roles. No number is encoded like this. Roles can come first, because
@@ -23,7 +24,7 @@ func (r *Roles) appendTo(b []byte) []byte {
 		return b
 	}
 	b = appendNumbers(append(b, rolesMark...), bit(r.Own.RelayOnly))
-	return appendTexts(b, r.Own.Profile.Name, r.Own.Profile.Picture, r.Other.Name, r.Other.Picture)
+	return appendTexts(b, r.Own.Profile.Name, r.Own.Profile.Picture, r.Other.Name, r.Other.Picture, string(r.Dialed[:]))
 }
 
 func (r *reader) roles() (roles Roles) {
@@ -35,6 +36,7 @@ func (r *reader) roles() (roles Roles) {
 	roles.Own.RelayOnly = r.number() != 0
 	roles.Own.Profile = invitation.Profile{Name: r.text(), Picture: r.text()}
 	roles.Other = invitation.Profile{Name: r.text(), Picture: r.text()}
+	copy(roles.Dialed[:], r.text())
 	return roles
 }
 
