@@ -110,6 +110,7 @@ const (
 // The causes for which a call cannot go the way that may-invite has directed.
 const (
 	IsAddress        Cause = "ADDRESS"
+	AddressRate      Cause = "ADDRESS_RATE"
 	NobodyToRing     Cause = "NOBODY_TO_RING"
 	GrantInvalid     Cause = "GRANT_INVALID"
 	NoRelay          Cause = "NO_RELAY"
@@ -294,6 +295,7 @@ var Causes = []CauseRow{
 		IsAddress, "FORBIDDEN", "the callee is an address, which only a call to that one callee can reach, with an SDK " +
 			"that knows addresses", "make a call to the address alone, or upgrade the SDK",
 	},
+	{AddressRate, "FORBIDDEN", "this user calls addresses with many users too fast", "call again after 3 s"},
 	{
 		NobodyToRing, "FORBIDDEN", "the callee is an address, and the back end has named nobody whom the caller may meet",
 		"call again later",

@@ -29,7 +29,11 @@ func (s *service) decide(_ context.Context, q invitation.Question) (invitation.D
 	if q.Tag != "" {
 		t = s.db.trip(q.Tag)
 	}
-	isOpen := q.InProgress || t.ended.IsZero() || time.Since(t.ended) < 5*time.Minute
+	window := 5 * time.Minute
+	if q.InProgress { // a call that has begun in time may go on
+		window = time.Hour
+	}
+	isOpen := t.ended.IsZero() || time.Since(t.ended) < window
 	names := map[invitation.User]invitation.Profile{t.rider: {Name: "Your rider"}, t.driver: {Name: "Your driver"}}
 	d := invitation.Decision{Allow: !t.canceled && isOpen, Tag: t.id, CallerProfile: names[q.Caller]}
 	support := invitation.Decision{Allow: true, Tag: "support", CalleeProfile: invitation.Profile{Name: "Support"}}

@@ -653,6 +653,19 @@ func TestMistakesAndLimitsOfDirections(t *testing.T) {
 		go func() { _, _ = out.Add(d.t.Context(), "ben", client.CallOptions{}) }()
 		d.same("the caller", d.ringing(d.ben).PeerProfile(), realProfile("rider"))
 	})
+	runDirected(t, "the answer about a late entry into an open call demands the relay", nil, func(d *directed) {
+		d.answer("ann", invitation.Decision{})
+		d.answer("ben", invitation.Decision{CalleeProfile: asHelper}) // for this alias the node asks again
+		_, err := d.rider.CallOpen(d.t.Context(), []invitation.User{"ann", "ben"}, client.CallOptions{})
+		d.must(err)
+		id := d.accept(d.ann).GroupID()
+		d.ringing(d.ben).HangUp("")
+		d.wait(10 * time.Second)
+		d.answer("ben", invitation.Decision{RelayOnly: true})
+		late, err := d.ben.Join(d.t.Context(), id)
+		d.must(err)
+		d.expectRelay(true, late)
+	})
 	runDirected(t, "a grant begins no ring after a minute", nil, func(d *directed) {
 		a := d.grant()
 		d.wait(time.Minute)
@@ -668,7 +681,7 @@ func TestMistakesAndLimitsOfDirections(t *testing.T) {
 		for range 6 {
 			causes = append(causes, causeOf(d.rider.NewLocalInvitation("support").Send(d.t.Context())))
 		}
-		d.same("the causes", fmt.Sprint(causes), "[ADDRESS ADDRESS ADDRESS ADDRESS SEND_RATE SEND_RATE]")
+		d.same("the causes", fmt.Sprint(causes), "[ADDRESS ADDRESS ADDRESS ADDRESS ADDRESS_RATE ADDRESS_RATE]")
 	})
 	runDirected(t, "the API repeats a key that only the history knows", nil, func(d *directed) {
 		request := &apipb.SendInvitationRequest{Caller: "rider", Callee: "support", Key: "k"}
@@ -703,6 +716,23 @@ func TestEndCallsFindsAnAnsweredCall(t *testing.T) {
 				d.expectEnd(in, time.Second, invitation.CallHungUp)
 			})
 		}
+		runDirected(t, "that has become a group and has moved, "+name, nil, func(d *directed) {
+			d.answer("cat", invitation.Decision{})
+			cat, out := d.app("cat", "phone"), d.dial("support")
+			in := d.accept(d.ann)
+			go func() { _, _ = in.Add(d.t.Context(), "cat", client.CallOptions{}) }()
+			third := d.accept(cat)
+			moved, err := d.app("rider", "tablet").Join(d.t.Context(), out.ID())
+			d.must(err)
+			for _, c := range []*client.Call{moved, in, third} {
+				c.ReportMedia(true)
+			}
+			d.wait(10 * time.Minute)
+			disturb(d)
+			request := &apipb.EndCallsRequest{User: "rider", InvitationId: d.asked[0].ID.String()}
+			must(d.t, d.Nodes()[0], "CallService/EndCalls", request, new(apipb.EndCallsResponse))
+			d.expectEnd(third, time.Second, invitation.CallHungUp)
+		})
 		runDirected(t, "of the API by its caller, "+name, nil, func(d *directed) {
 			d.answer("ann", invitation.Decision{})
 			send := &apipb.SendInvitationRequest{Caller: "alarm", Callee: "ann", Key: "k", Tag: tripTag}

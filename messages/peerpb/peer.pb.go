@@ -9465,7 +9465,9 @@ type CallGroup struct {
 	// The media of all members must go through TURN.
 	RelayOnly bool `protobuf:"varint,20,opt,name=relay_only,json=relayOnly,proto3" json:"relay_only,omitempty"`
 	// The back end has given a name or a picture to a user of the call.
-	Named         bool `protobuf:"varint,21,opt,name=named,proto3" json:"named,omitempty"`
+	Named bool `protobuf:"varint,21,opt,name=named,proto3" json:"named,omitempty"`
+	// As in Direction.
+	Dialed        []byte `protobuf:"bytes,22,opt,name=dialed,proto3" json:"dialed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9603,6 +9605,13 @@ func (x *CallGroup) GetNamed() bool {
 		return x.Named
 	}
 	return false
+}
+
+func (x *CallGroup) GetDialed() []byte {
+	if x != nil {
+		return x.Dialed
+	}
+	return nil
 }
 
 // CallMember is one user of a group call. The type ticket.Member explains the fields.
@@ -11022,7 +11031,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x03end\x18\x02 \x01(\v2\x19.ringfleet.peer.v1.LegEndR\x03end\x12\x12\n" +
 	"\x04stay\x18\x03 \x01(\x04R\x04stay\x12\x18\n" +
 	"\aremoved\x18\x04 \x01(\bR\aremoved\x12\x1c\n" +
-	"\teverybody\x18\x05 \x01(\bR\teverybody\"\xd2\x03\n" +
+	"\teverybody\x18\x05 \x01(\bR\teverybody\"\xea\x03\n" +
 	"\tCallGroup\x12\x17\n" +
 	"\acall_id\x18\x01 \x01(\fR\x06callId\x12\x16\n" +
 	"\x06caller\x18\x02 \x01(\tR\x06caller\x12\x16\n" +
@@ -11042,7 +11051,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x03tag\x18\r \x01(\tR\x03tag\x12\x1d\n" +
 	"\n" +
 	"relay_only\x18\x14 \x01(\bR\trelayOnly\x12\x14\n" +
-	"\x05named\x18\x15 \x01(\bR\x05named\"\xdc\x05\n" +
+	"\x05named\x18\x15 \x01(\bR\x05named\x12\x16\n" +
+	"\x06dialed\x18\x16 \x01(\fR\x06dialed\"\xdc\x05\n" +
 	"\n" +
 	"CallMember\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x12\n" +

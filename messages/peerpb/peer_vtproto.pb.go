@@ -2910,6 +2910,15 @@ func (m *CallGroup) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.Dialed) > 0 {
+		i -= len(m.Dialed)
+		copy(dAtA[i:], m.Dialed)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Dialed)))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xb2
+	}
 	if m.Named {
 		i--
 		if m.Named {
@@ -4767,6 +4776,10 @@ func (m *CallGroup) SizeVT() (n int) {
 	}
 	if m.Named {
 		n += 3
+	}
+	l = len(m.Dialed)
+	if l > 0 {
+		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -12841,6 +12854,40 @@ func (m *CallGroup) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 				}
 			}
 			m.Named = bool(v != 0)
+		case 22:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Dialed", wireType)
+			}
+			var byteLen int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				byteLen |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			if byteLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + byteLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.Dialed = append(m.Dialed[:0], dAtA[iNdEx:postIndex]...)
+			if m.Dialed == nil {
+				m.Dialed = []byte{}
+			}
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

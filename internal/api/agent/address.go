@@ -35,9 +35,10 @@ func (h *Handlers) knownAddress(ctx context.Context, terms *protocol.Terms) (*ap
 func (h *Handlers) sendToAddress(
 	ctx context.Context, r *apipb.SendInvitationRequest, address *protocol.Address,
 ) (*apipb.SendInvitationResponse, error) {
+	// sendGranted looks only for the invitations to these users, but the earlier request may have rung others.
 	lookup, cancel := context.WithTimeout(ctx, historyWait)
 	defer cancel()
-	if h.config.RecordedAddress(lookup, invitation.User(r.GetCallee()), address.Group) { // other users may ring by now
+	if h.config.RecordedAddress(lookup, invitation.User(r.GetCallee()), address.Group) {
 		return nil, keyInHistory()
 	}
 	team := &apipb.SendGroupRequest{

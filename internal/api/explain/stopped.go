@@ -91,7 +91,7 @@ func stop(a *peerpb.Attempt) string {
 		what = "A request of the API"
 	case cause == invitation.HookUndecided:
 		what = "A failing back end"
-	case code == invitation.LimitExceeded:
+	case code == invitation.LimitExceeded, cause == invitation.AddressRate:
 		what = "A limit"
 	case code == invitation.Unavailable:
 		what = "The node"

@@ -157,7 +157,7 @@ func (l *leg) askToEnter(s *Step, known *ticket.Group) {
 func (l *leg) consented(s *Step, c *Check, v Verdict) {
 	g := l.group
 	g.askedAt = 0
-	l.takeAnsweredRole(s, protocol.Role{Profile: v.Direction.OrZero().Callee})
+	l.takeAnsweredRole(s, v.Direction.Role(invitation.Callee))
 	switch {
 	case v.Permitted:
 		g.coverAll(l.user(), c.Call)

@@ -75,8 +75,10 @@ func reportedLeg(s *Step, h *Home, r *protocol.Leg) *leg {
 	l := newLeg(s, h, r.ID, r.Side, facts.Device{User: r.Peer, Name: r.PeerDevice})
 	l.own.LegID = r.LegID
 	l.beginSighting(r)
-	l.takeDirection(s, s.Home.DirectionOf(r.ID))
 	joins := r.Replaces != 0
+	if !joins { // a leg that joins gets its role with its seat
+		l.takeDirection(s, s.Home.DirectionOf(r.ID, r.Side))
+	}
 	switch terms, _ := s.Home.Addition(r.ID); {
 	case r.Group != nil || terms != nil:
 		l.group, l.peers = newGroup(s), nil

@@ -237,7 +237,7 @@ func (l *leg) pairCharter(s *Step) ticket.Charter {
 	c.Started = startedAt(s, min(l.own.clock(s.Now), p.clock(s.Now)))
 	c.Video, c.ChannelID = l.own.Details.Video && p.Details.Video, l.channelID()
 	c.Serial, c.Tag, c.RelayOnly = l.serial(), l.tag(), l.role().RelayOnly
-	c.Named = l.hasAlias() || p.Details.Named
+	c.Named, c.Dialed = l.hasAlias() || p.Details.Named, l.dialed()
 	return c
 }
 

@@ -238,6 +238,7 @@ func (m *Sync) knowsWhomToAsk(mine *ticket.Member) bool {
 // joinError returns why a joining leg cannot have a seat, or "". mine is what the sender of in knows of its user.
 func (l *leg) joinError(s *Step, mine *ticket.Member, in *Sync) invitation.Cause {
 	sameLeg, otherDevice := mine.LegID == l.own.LegID, mine.Device != l.own.Device
+	needsRelay := in.demandsRelay() || l.role().RelayOnly
 	switch {
 	case mine.Status == ticket.Removed:
 		return invitation.MemberRemoved
@@ -245,7 +246,7 @@ func (l *leg) joinError(s *Step, mine *ticket.Member, in *Sync) invitation.Cause
 		return invitation.NotJoinable
 	case in.End != nil:
 		return invitation.NoSuchCall
-	case in.demandsRelay() && !s.Home.ObeysRelayOnly():
+	case needsRelay && !s.Home.ObeysRelayOnly():
 		return invitation.RelayUnsupported
 	case mine.Status != ticket.Seated:
 		return entryError(&in.Group.Group, mine, sameLeg)

@@ -23,7 +23,7 @@ type leg struct {
 
 	identity ticket.Identity // of a call of two; see identity.go
 	directed *protocol.Role  // nil: the leg has no role; see role.go
-	// direction has the roles of both sides of a call of two, or is nil. The other home may have no other source.
+	// direction has the roles of both sides of a call of two, or is nil. Its Syncs pass them on to the other home.
 	direction *protocol.Direction
 
 	own seat

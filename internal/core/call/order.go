@@ -115,7 +115,7 @@ func (o *Order) endsForAll(in *Sync, user invitation.User) bool {
 		return false
 	}
 	if !o.ID.IsZero() {
-		named := o.ID == in.ID || o.ID == in.Direction.OrZero().Dialed
+		named := o.ID == in.ID || o.ID == in.dialed()
 		return named && pseudonym.Covers(o.Device, user, pseudonym.Ending(user, ""))
 	}
 	tag := in.Identity.Tag

@@ -34,14 +34,33 @@ func (l *leg) takeRole(s *Step, r protocol.Role) {
 	}
 }
 
-// takeDirection takes the leg's role from the direction of a call of two, which may be nil. The first direction wins.
+// takeDirection takes the leg's role from the direction of a call of two, which may be nil. The first profile wins,
+// and any direction can demand the relay.
 func (l *leg) takeDirection(s *Step, d *protocol.Direction) {
-	if d == nil || l.direction != nil {
+	if d == nil {
 		return
 	}
-	l.direction = d
 	l.takeRole(s, d.Role(l.side))
-	l.changed()
+	if l.direction == nil {
+		l.direction = d
+		l.changed()
+	}
+}
+
+// dialed returns the id in the question about the call's address, or zero.
+func (l *leg) dialed() invitation.ID {
+	if l.group != nil {
+		return l.group.Dialed
+	}
+	return l.direction.OrZero().Dialed
+}
+
+// dialed is [leg.dialed] for the call that a Sync describes.
+func (m *Sync) dialed() invitation.ID {
+	if m.Group != nil {
+		return m.Group.Dialed
+	}
+	return m.Direction.OrZero().Dialed
 }
 
 // takeTicketRoles applies the roles in a genuine ticket.
@@ -89,7 +108,12 @@ func (l *leg) hasAlias() bool { return l.role().Profile != invitation.Profile{} 
 // takeRoleFrom takes the role that the sender of a Sync knows for this leg's user. mine is that user's entry. The
 // sender knows no alias if the user has never been in the call, or if it has the user only from a roster.
 func (l *leg) takeRoleFrom(s *Step, mine *ticket.Member, in *Sync) {
-	l.takeRole(s, protocol.Role{Profile: in.Yours.Details.alias(), RelayOnly: in.demandsRelay()})
+	known := protocol.Role{Profile: in.Yours.Details.alias(), RelayOnly: in.demandsRelay()}
+	hasStandIn := l.group != nil && l.group.lacksAlias
+	if hasStandIn && known.Profile != (invitation.Profile{}) {
+		l.takeAnsweredRole(s, known)
+	}
+	l.takeRole(s, known)
 	shown := cmp.Or(in.Yours.profile(), invitation.Profile{Name: mine.Name})
 	if in.Group != nil && in.Group.Named && shown != s.Home.Profile() {
 		l.hideLogin(s, shown)

@@ -54,7 +54,7 @@ func (h *Home) Starting(s *Step) (calls []Summary) {
 		c := Summary{ID: l.id, CallID: l.futureCallID(s), Side: l.side, Connected: !l.deviceAbsent(), Starting: true}
 		invited, _ := s.Home.TagOf(l.id, l.side, l.link.peer)
 		c.Peer.User, c.Tag = l.link.peer, cmp.Or(l.tag(), invited)
-		c.Dialed = l.direction.OrZero().Dialed
+		c.Dialed = l.dialed()
 		c.ReportDue = c.Connected && s.Now < l.link.acceptedAt.Add(StartTime)
 		calls = append(calls, c)
 	}

@@ -50,7 +50,7 @@ func (h *Home) Calls(s *Step) []Summary {
 		c := Summary{
 			ID: l.id, Side: l.side, Talk: l.own.clock(s.Now), MaxTalk: l.limit.MaxTalk, Connected: !l.deviceAbsent(),
 			Hold: l.own.Hold, Media: l.own.Media, Inputs: l.own.Inputs, Quality: l.own.Quality, Dormant: l.dormant(s.Now),
-			CallID: l.callID(), Tag: l.tag(), Dialed: l.direction.OrZero().Dialed,
+			CallID: l.callID(), Tag: l.tag(), Dialed: l.dialed(),
 		}
 		// A device whose login was ended while it was away brings back a call that only its ticket knows.
 		onlyTicket := l.stage == vacant && !l.anyPeer((*peer).heard) && !l.may(standing.ListVacant)

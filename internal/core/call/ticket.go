@@ -97,7 +97,7 @@ func (l *leg) holder() ticket.Holder {
 func (l *leg) ticket(s *Step) string {
 	t := ticket.Ticket{
 		IssuedAt: s.WallClock, Rank: l.own.Rank, Talk: l.own.clock(s.Now), MaxTalk: l.limit.MaxTalk,
-		LimitVersion: l.limit.Version, Roles: ticket.Roles{Own: l.role(), Dialed: l.direction.OrZero().Dialed},
+		LimitVersion: l.limit.Version, Roles: ticket.Roles{Own: l.role(), Dialed: l.dialed()},
 	}
 	if l.group != nil {
 		t.Group, t.Arrived = l.shareRoster(s.Now), l.may(standing.Report)

@@ -14,11 +14,14 @@ func (h *Home) wouldLeak(d *protocol.Direction) bool {
 	return d.OrZero().RelayOnly && !h.ObeysRelayOnly()
 }
 
-// DirectionOf returns the direction of an invitation from or to the device. It is nil if the invitation has none, or if
-// the home does not have it.
-func (h *Home) DirectionOf(id invitation.ID) *protocol.Direction {
-	if i, known := h.findOutgoing(id); known {
-		return h.outgoing[i].direction
+// DirectionOf returns the direction of an invitation in which the device has the given side. It is nil if the
+// invitation has none, or if the home has no such invitation.
+func (h *Home) DirectionOf(id invitation.ID, side invitation.Side) *protocol.Direction {
+	if side == invitation.Caller {
+		if i, known := h.findOutgoing(id); known {
+			return h.outgoing[i].direction
+		}
+		return nil
 	}
 	if c := h.find(id); c != nil && c.facts.Invite != nil {
 		return c.facts.Invite.Direction

@@ -6,7 +6,7 @@ import "github.com/ringfleet/ringfleet/invitation"
 // none.
 type Direction struct {
 	Address        invitation.User    // what the caller has dialed; "": the callee's own id
-	Dialed         invitation.ID      // with Address: the id of the send to the address, which may-invite has seen
+	Dialed         invitation.ID      // the id of the send to the address, which may-invite has seen; zero: none
 	Caller, Callee invitation.Profile // each replaces the profile of that user, unless it is the zero value
 	RelayOnly      bool
 	Wakeable       bool // with Address: a push can wake the callee

@@ -46,20 +46,20 @@ func (l *Log) Register(remote *rpc.Nodes, members Members) {
 func (l *Log) list(
 	ctx context.Context, remote *rpc.Nodes, members Members, q *peerpb.AttemptQuery,
 ) *peerpb.AttemptList {
-	ctx, cancel := context.WithTimeout(ctx, listTimeout)
+	asking, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
 	nodes := members.Names()
 	parts := make([]*peerpb.AttemptList, len(nodes)+1)
 	var group sync.WaitGroup
 	for i, name := range nodes {
 		group.Go(func() {
-			response, err := remote.DoAt(ctx, name, rpc.ListAttemptsHere, q)
+			response, err := remote.DoAt(asking, name, rpc.ListAttemptsHere, q)
 			if parts[i], _ = response.(*peerpb.AttemptList); err != nil || parts[i] == nil {
 				parts[i] = &peerpb.AttemptList{UnreachedNodes: []string{name}}
 			}
 		})
 	}
-	parts[len(nodes)] = l.listSaved(ctx, q)
+	parts[len(nodes)] = l.listSaved(asking, q)
 	group.Wait()
 
 	oldest, since := l.config.WallClock().Add(-l.retention()), q.GetSinceTimeMs()
@@ -92,6 +92,8 @@ func (l *Log) dropErased(ctx context.Context, list *peerpb.AttemptList) {
 	if l.config.Store == nil || list.GetStoreDown() {
 		return
 	}
+	ctx, cancel := context.WithTimeout(ctx, listTimeout)
+	defer cancel()
 	var users []invitation.User
 	for _, trace := range list.GetAttempts() {
 		users = append(users, invitation.User(trace.GetCaller()), invitation.User(trace.GetCallee()))

@@ -16,17 +16,6 @@ import (
 // without a ring, so the send rate does not count these questions.
 var addressLimit = ratelimit.Limit{PerSecond: 50, Burst: 4 * invitation.MaxRing}
 
-// mayAsk counts some questions toward addressLimit, and reports whether all are within it.
-func (e enforcer) mayAsk(caller invitation.User, questions int) bool {
-	now := time.Since(e.started)
-	for range questions {
-		if e.addressRate.Take(now, caller) > 0 {
-			return false
-		}
-	}
-	return true
-}
-
 // askAboutPair asks a question without a Call. If the answer names the users of an address, it leaves out the users
 // whom the caller may not meet.
 func (e enforcer) askAboutPair(ctx context.Context, q invitation.Question) (invitation.Decision, error) {
@@ -39,8 +28,8 @@ func (e enforcer) askAboutPair(ctx context.Context, q invitation.Question) (invi
 		return d, nil
 	}
 	questions := questionsForAddress(q, &d)
-	if !q.ByAPI && !e.mayAsk(q.Caller, len(questions)) {
-		return invitation.Decision{Tag: d.Tag}, errors.Join(ErrPairRefused, invitation.SendRate.Refusal())
+	if !q.ByAPI && e.addressRate.TakeMany(time.Since(e.started), q.Caller, len(questions)) > 0 {
+		return invitation.Decision{Tag: d.Tag}, errors.Join(ErrPairRefused, invitation.AddressRate.Refusal())
 	}
 	allowed := &invitation.Address{}
 	var failure error

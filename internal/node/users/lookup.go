@@ -33,7 +33,7 @@ type Users struct {
 	Peers    *peers.Peers
 	Remote   *rpc.Nodes
 	Outcomes *outcomes.Store
-	// OpenRecords is the method of storage.Storage.
+	// OpenRecords returns a user's accepted invitations with a tag or an id, whose calls have no end in the history.
 	OpenRecords func(ctx context.Context, user invitation.User, tag string, id invitation.ID) []outcomes.Outcome
 	Locations   *Locations
 	Orders      *orders.Orders

@@ -55,6 +55,13 @@ func init() {
 			Members: []ticket.Member{{User: "bob"}},
 		}},
 	}}}
+	samples["call_sync_dialed"] = sample{peerwire.KindCall, &call.Envelope{From: aliceHome, To: bobHome, Sync: &call.Sync{
+		ID: sampleID, Side: invitation.Callee, Own: call.Seat{Occupant: call.Occupant{LegID: 7}},
+		Group: &call.GroupSync{Group: ticket.Group{
+			Charter: ticket.Charter{ID: sampleID, Caller: "alice", Dialed: sampleID},
+			Members: []ticket.Member{{User: "bob"}},
+		}},
+	}}}
 	pair := &call.Sync{
 		ID: sampleID, Side: invitation.Callee, Own: call.Seat{Occupant: call.Occupant{LegID: 7}}, Direction: &sampleDirection,
 	}

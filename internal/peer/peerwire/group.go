@@ -16,7 +16,7 @@ import (
 func groupMessage(g *ticket.Group) *peerpb.CallGroup {
 	p := &peerpb.CallGroup{
 		CallId: idBytes(g.ID), Caller: string(g.Caller), Callee: string(g.Callee), StartedMs: g.Started, Video: g.Video,
-		RelayOnly: g.RelayOnly, Named: g.Named,
+		RelayOnly: g.RelayOnly, Named: g.Named, Dialed: idBytes(g.Dialed),
 		ChannelId: g.ChannelID, Detailed: g.Detailed, Earlier: tallyMessage(g.Earlier), Rebuilt: g.Rebuilt,
 		Observations: []byte(g.Observations), Serial: g.Serial, Tag: g.Tag,
 	}
@@ -63,6 +63,7 @@ func groupOf(p *peerpb.CallGroup) (ticket.Group, error) {
 		Video: p.GetVideo(), ChannelID: p.GetChannelId(), Serial: p.GetSerial(), Tag: p.GetTag(),
 		RelayOnly: p.GetRelayOnly(), Named: p.GetNamed(),
 	}}
+	g.Dialed, _ = parseID(p.GetDialed()) // most calls have none
 	g.Detailed, g.Earlier = p.GetDetailed(), tallyOf(p.GetEarlier())
 	g.Rebuilt, g.Observations = p.GetRebuilt(), string(p.GetObservations())
 	for _, m := range p.GetMembers() {

@@ -23,6 +23,11 @@ type Keyed[K comparable] struct {
 
 // Take takes a token for a key, like [Bucket.Take].
 func (k *Keyed[K]) Take(now time.Duration, key K) (wait time.Duration) {
+	return k.TakeMany(now, key, 1)
+}
+
+// TakeMany takes n tokens for a key, or none.
+func (k *Keyed[K]) TakeMany(now time.Duration, key K, n int) (wait time.Duration) {
 	if k.Limit.PerSecond == 0 {
 		return 0
 	}
@@ -30,12 +35,12 @@ func (k *Keyed[K]) Take(now time.Duration, key K) (wait time.Duration) {
 	defer k.mu.Unlock()
 	b, known := k.buckets[key]
 	if !known && !k.makeRoom(now) {
-		return k.overflow.Take(now, 1, k.Limit)
+		return k.overflow.Take(now, n, k.Limit)
 	}
 	if k.buckets == nil {
 		k.buckets = map[K]Bucket{}
 	}
-	wait = b.Take(now, 1, k.Limit)
+	wait = b.Take(now, n, k.Limit)
 	k.buckets[key] = b
 	return wait
 }

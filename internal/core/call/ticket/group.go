@@ -48,10 +48,11 @@ type Charter struct {
 	Started        uint64 // the wall clock at the first answer, in ms since 1970; 0: there is none yet
 	Video          bool
 	ChannelID      string
-	Serial         uint64 // see [protocol.Event.Serial]
-	RelayOnly      bool   // see [invitation.Decision.RelayOnly]
-	Named          bool   // may-invite has given an alias to a user of the call
-	Tag            string // see [invitation.Decision.Tag]
+	Serial         uint64        // see [protocol.Event.Serial]
+	RelayOnly      bool          // see [invitation.Decision.RelayOnly]
+	Named          bool          // may-invite has given an alias to a user of the call
+	Dialed         invitation.ID // see [protocol.Direction]
+	Tag            string        // see [invitation.Decision.Tag]
 }
 
 // Member is one user of a group call.

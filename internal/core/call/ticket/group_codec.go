@@ -21,7 +21,11 @@ func (m *Member) trim(seated *int) {
 // appendTo leaves out Heard, which is soon outdated.
 func (g *Group) appendTo(b []byte) []byte {
 	b = appendTexts(b, string(g.ID[:]), string(g.Caller), string(g.Callee), g.ChannelID)
-	b = appendNumbers(b, g.Started, bit(g.Video)|bit(g.RelayOnly)<<1|bit(g.Named)<<2, uint64(len(g.Members)))
+	b = appendNumbers(b, g.Started, bit(g.Video)|bit(g.RelayOnly)<<1|bit(g.Named)<<2|bit(!g.Dialed.IsZero())<<3)
+	if !g.Dialed.IsZero() {
+		b = appendTexts(b, string(g.Dialed[:]))
+	}
+	b = appendNumbers(b, uint64(len(g.Members)))
 	seated := 0
 	for _, m := range g.Members {
 		m.trim(&seated)
@@ -39,6 +43,9 @@ func (r *reader) group() *Group {
 	g.Started = r.number()
 	flags := r.number()
 	g.Video, g.RelayOnly, g.Named = flags&1 != 0, flags&2 != 0, flags&4 != 0
+	if flags&8 != 0 {
+		copy(g.Dialed[:], r.text())
+	}
 	seated := 0
 	n := r.number()
 	r.failed = r.failed || n > invitation.MaxRoster // a device can write a ticket that is read without its signature
