@@ -57,7 +57,7 @@ var mutants = []mutant{
 	}},
 	{"a ticket has no alias", 10, judge.Named, edits.Edit{
 		File: root + "internal/core/call/ticket.go",
-		Old:  `l.takeRole(s, t.Roles.Own)`,
+		Old:  `l.takeTicketRoles(s, t)`,
 		New:  `l.takeRole(s, protocol.Role{RelayOnly: t.Roles.Own.RelayOnly})`,
 	}},
 	{"a move loses the demand for the relay", 19, judge.Relayed, edits.Edit{
