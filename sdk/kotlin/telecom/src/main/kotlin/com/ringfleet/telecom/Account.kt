@@ -16,7 +16,7 @@ internal const val CALL_KEY = "com.ringfleet.telecom.CALL_KEY"
  * Telecom asks `TelephonyManager.isEmergencyNumber` about each address, whatever its scheme. That check ignores
  * letters, so the users `112` and `room112` would match. It never matches an address with a host.
  */
-internal val Call.address: Uri
+internal val Call.telecomAddress: Uri
     get() = Uri.fromParts(PhoneAccount.SCHEME_SIP, if ('@' in peer) peer else "$peer@ringfleet.invalid", null)
 internal val Call.videoState: Int
     get() = if (isVideo) VideoProfile.STATE_BIDIRECTIONAL else VideoProfile.STATE_AUDIO_ONLY
@@ -37,7 +37,7 @@ internal class Account(context: Context) {
 
     fun addIncoming(call: Call) {
         val extras = keyOf(call).apply {
-            putParcelable(TelecomManager.EXTRA_INCOMING_CALL_ADDRESS, call.address)
+            putParcelable(TelecomManager.EXTRA_INCOMING_CALL_ADDRESS, call.telecomAddress)
             putInt(TelecomManager.EXTRA_INCOMING_VIDEO_STATE, call.videoState)
         }
         manager.addNewIncomingCall(handle, extras)
@@ -49,7 +49,7 @@ internal class Account(context: Context) {
             putInt(TelecomManager.EXTRA_START_CALL_WITH_VIDEO_STATE, call.videoState)
             putBundle(TelecomManager.EXTRA_OUTGOING_CALL_EXTRAS, keyOf(call))
         }
-        manager.placeCall(call.address, extras)
+        manager.placeCall(call.telecomAddress, extras)
     }
 
     private fun keyOf(call: Call) = Bundle().apply { putString(CALL_KEY, call.key) }

@@ -28,7 +28,7 @@ internal class CallConnection(private val shown: TelecomCall, private val system
     }
 
     fun update() {
-        if (address != call.address) setAddress(call.address, TelecomManager.PRESENTATION_ALLOWED)
+        if (address != call.telecomAddress) setAddress(call.telecomAddress, TelecomManager.PRESENTATION_ALLOWED)
         if (callerDisplayName != shown.name) setCallerDisplayName(shown.name, TelecomManager.PRESENTATION_ALLOWED)
         if (videoState != call.videoState) videoState = call.videoState
         if (!isAttached || !shown.isTaken) return
