@@ -179,6 +179,11 @@ func (w *world) judgeEnd(t *testing.T, channel string, l *leg, seen map[string]i
 	if !l.ended.IsZero() && l.ended.Before(requested) {
 		return
 	}
+	// The node cancels a repeated send instead of rejecting it. Its caller then gets a call that has already ended.
+	cameEnded := l.call.Side() == invitation.Caller && l.answered.IsZero() && l.ended.Equal(l.began)
+	if cameEnded && l.began.After(canceled) {
+		return
+	}
 	calm := w.calmAfter(canceled, l.user)
 	// A call that was being decided rings if the node that has the cancellation is silent by the time of the answer.
 	if mended := w.calmAfter(l.began, ""); mended.After(l.began) && mended.After(calm) {
