@@ -25,7 +25,7 @@ const refuseAfter = 2 * time.Second
 // rings here, Call accepts and returns it. If the two users call each other at the same time, the call of the user
 // whose id sorts first continues, and both get it as the answer to their own call.
 //
-// If the callee is an address, such as "support", Call rings the users whom the back end names, as a team.
+// If the callee is an address, such as "support", the back end names a team, and Call rings that team.
 func (c *Client) Call(ctx context.Context, callee invitation.User, options CallOptions) (*Call, error) {
 	call, err := c.lockToCall(ctx, options.Video, callee)
 	if call != nil || err != nil {

@@ -50,7 +50,8 @@ func (call *Call) followAddress(
 		return crossing, nil
 	}
 	g := c.newTeam(dialed.address.Callees, options)
-	g.name, g.grant, g.sent = dialed.address.Group, dialed.address.Grant, true
+	g.name, g.grant = dialed.address.Group, dialed.address.Grant
+	g.sent = true
 	call.branches = nil
 	for _, inv := range g.commons() {
 		inv.branch = call.newBranch(inv)

@@ -128,7 +128,8 @@ func (c *Client) RestoreGroup(s *Saved) (*GroupInvitation, error) {
 	}
 	g := c.NewGroupInvitation()
 	g.name, g.content, g.channelID, g.timers, g.open, g.sent = s.Key, s.Content, s.ChannelID, s.Timers, s.Open, true
-	g.keySet, g.video, g.profile, g.grant = true, s.Video, s.Profile.OrNil(), s.grant
+	g.keySet, g.video, g.profile = true, s.Video, s.Profile.OrNil()
+	g.grant = s.grant
 	for i := range s.Invitations {
 		saved := &s.Invitations[i]
 		l := g.invite(saved.Callee)

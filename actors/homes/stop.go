@@ -38,7 +38,7 @@ type Stop struct {
 type stops struct {
 	// askedUntil has the latest [protocol.Call.AskedAt] that each note stops.
 	askedUntil cache.Cache[stopKey, int64]
-	// expires is when the newest note expires, as a mono.Time. After it a send needs no lookup.
+	// expires is the mono.Time at which the newest note expires. After it a send needs no lookup.
 	expires atomic.Int64
 }
 

@@ -94,7 +94,8 @@ func (g *Gateway) redirect(q invitation.Question, send *protocol.Call, grant Gra
 		a.Refusal = invitation.NobodyToRing.Refusal()
 	default:
 		direction := grant.Direction.OrZero()
-		direction.Address, direction.Dialed, grant.Direction = q.Callee, q.ID, &direction
+		direction.Address, direction.Dialed = q.Callee, q.ID
+		grant.Direction = &direction
 		t := send.Timers.Or(g.config.Directions.Timers())
 		grant.ExpiresAt = g.config.WallClock().Add(t.NoResponse + t.Expire + t.AcceptWindow + t.Grace)
 		a.Address = &protocol.Address{

@@ -65,7 +65,8 @@ func (a *agents) restore(known *Record) {
 	}
 	r := &Record{key: known.key, claim: a.nextClaim(known), state: ended, admitted: later.admitted}
 	if later.state != ended {
-		r.state, r.limits, r.tag = released, later.limits, later.tag
+		r.state = released
+		r.limits, r.tag = later.limits, later.tag
 		r.call = later.at(time.Until(later.expires))
 		r.unusedEpochs = r.claim.epoch - later.claim.epoch
 	}

@@ -236,7 +236,8 @@ func (l *leg) pairCharter(s *Step) ticket.Charter {
 	c, p := *l.charter(), l.partner()
 	c.Started = startedAt(s, min(l.own.clock(s.Now), p.clock(s.Now)))
 	c.Video, c.ChannelID = l.own.Details.Video && p.Details.Video, l.channelID()
-	c.Serial, c.Tag, c.RelayOnly = l.serial(), l.tag(), l.role().RelayOnly
+	c.Serial, c.Tag = l.serial(), l.tag()
+	c.RelayOnly = l.role().RelayOnly
 	c.Named, c.Dialed = l.hasAlias() || p.Details.Named, l.dialed()
 	return c
 }

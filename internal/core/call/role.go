@@ -65,7 +65,6 @@ func (m *Sync) dialed() invitation.ID {
 
 // takeTicketRoles applies the roles in a genuine ticket.
 func (l *leg) takeTicketRoles(s *Step, t *ticket.Ticket) {
-	l.takeRole(s, t.Roles.Own)
 	d := protocol.Direction{
 		Dialed: t.Roles.Dialed, Caller: t.Roles.Own.Profile, Callee: t.Roles.Other, RelayOnly: t.Roles.Own.RelayOnly,
 	}
@@ -80,9 +79,9 @@ func (l *leg) profile(s *Step) invitation.Profile { return cmp.Or(l.role().Profi
 
 // adoptDetails puts the leg's role, and what the device's login says, into the details of its seat.
 func (l *leg) adoptDetails(s *Step) {
-	details, role := *l.own.Details, l.role()
+	details := *l.own.Details
 	details.Profile, details.Groups = l.profile(s), s.Home.KnowsGroups()
-	details.Named, details.RelayOnly = role.Profile != (invitation.Profile{}), role.RelayOnly
+	details.Named, details.RelayOnly = l.hasAlias(), l.role().RelayOnly
 	l.own.Details = &details
 }
 

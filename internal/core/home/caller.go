@@ -162,7 +162,7 @@ func (v *Invitation) notice(now Time) protocol.Notice {
 	n := v.facts.Notice(v.state, invitation.Caller, "", now)
 	n.Settled = v.settled
 	n.CalleeOffline = n.Local == invitation.LocalSentToRemote && v.calleeOffline()
-	if v.facts.Invite.Direction.OrZero().Wakeable { // the caller of an address is told only if no push can help
+	if v.facts.Invite.Direction.OrZero().Wakeable { // for an address, offline means that no push can wake the callee
 		n.CalleeOffline = false
 	}
 	switch claimed := v.readClaims().confirmed; { // the device has confirmed, whatever the facts say

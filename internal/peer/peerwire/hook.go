@@ -58,7 +58,8 @@ func EncodeDecision(d invitation.Decision, err error) *peerpb.HookAnswer {
 		Tag: []byte(d.Tag), Direction: DirectionMessage(direction.OrNil()),
 	}
 	if d.Address != nil {
-		answer.IsAddress, answer.PlacesKey, answer.PlacesMax = true, []byte(d.Places.Key), int64(d.Places.Max)
+		answer.IsAddress = true
+		answer.PlacesKey, answer.PlacesMax = []byte(d.Places.Key), int64(d.Places.Max)
 		for _, user := range d.Address.Ring {
 			answer.Ring = append(answer.Ring, []byte(user))
 		}

@@ -84,7 +84,8 @@ func seatMessage(s *call.Seat) *peerpb.CallSeat {
 	}
 	if d := s.Details; d != nil {
 		p.Joinable, p.Name, p.Picture, p.Video, p.ChannelId = true, d.Profile.Name, d.Profile.Picture, d.Video, d.ChannelID
-		p.Groups, p.Named, p.RelayOnly = d.Groups, d.Named, d.RelayOnly
+		p.Groups = d.Groups
+		p.Named, p.RelayOnly = d.Named, d.RelayOnly
 	}
 	return p
 }

@@ -42,7 +42,9 @@ func (r *reader) group() *Group {
 	g.Caller, g.Callee, g.ChannelID = invitation.User(r.text()), invitation.User(r.text()), r.text()
 	g.Started = r.number()
 	flags := r.number()
-	g.Video, g.RelayOnly, g.Named = flags&1 != 0, flags&2 != 0, flags&4 != 0
+	g.Video = flags&1 != 0
+	g.RelayOnly = flags&2 != 0
+	g.Named = flags&4 != 0
 	if flags&8 != 0 {
 		copy(g.Dialed[:], r.text())
 	}
