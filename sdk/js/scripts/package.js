@@ -1,10 +1,11 @@
 /**
  * Packs the package as npm would publish it, installs it in an empty folder, and uses it there: from TypeScript under
- * strict with both module systems, and from pages that esbuild and webpack 4 bundle.
+ * strict with both module systems, and from pages that esbuild and webpack 4 bundle. It also runs the manual's
+ * screen for React and its test there, with Vitest and with Jest.
  */
 
 import { execFileSync } from "node:child_process";
-import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -17,6 +18,29 @@ const run = (cwd, command, ...args) => {
   console.log(`$ ${[command.replace(root, ""), ...args].join(" ")}`);
   execFileSync(command, args, { cwd, stdio: "inherit" });
 };
+
+/** Writes each block of a page that begins with the name of its file. */
+function writeFilesOf(page) {
+  const text = readFileSync(join(root, "../../docs", page), "utf8");
+  for (const [, code, name] of text.matchAll(/^```tsx\n(\/\/ (\S+)\n.*?)^```/gms))
+    writeFileSync(join(folder, name), code);
+}
+
+function testReactScreen() {
+  const installed = (name) => join(folder, "node_modules/.bin", name);
+  writeFilesOf("apps/react.md");
+  writeFilesOf("apps/testing.md");
+  const options = ["--strict", "--noEmit", "--skipLibCheck", "--module", "preserve", "--jsx", "react-jsx"];
+  run(folder, bin("tsc"), ...options, "main.tsx", "Phone.test.tsx");
+  run(folder, installed("vitest"), "run", "Phone.test.tsx");
+
+  const forVitest = readFileSync(join(folder, "Phone.test.tsx"), "utf8");
+  const forJest = forVitest.replace('"vitest"', '"@jest/globals"').replace(/\bvi\b/g, "jest");
+  writeFileSync(join(folder, "jest.tsx"), forJest);
+  const toCommonJS = ["--bundle", "--packages=external", "--format=cjs", "--jsx=automatic"];
+  run(folder, bin("esbuild"), "jest.tsx", ...toCommonJS, "--outfile=jest.test.js");
+  run(folder, installed("jest"), "--env=jsdom", "--transform={}", "jest.test.js");
+}
 
 try {
   run(root, "npm", "pack", "--silent", "--pack-destination", folder);
@@ -41,6 +65,7 @@ try {
   }
   run(folder, process.execPath, "consumer.mjs");
   run(folder, process.execPath, "consumer.cjs");
+  testReactScreen();
   run(folder, bin("esbuild"), "page.js", "--bundle", "--minify", "--outfile=esbuild.js");
   // Node.js has no MD4 by default, which webpack 4 uses.
   process.env.NODE_OPTIONS = "--openssl-legacy-provider";

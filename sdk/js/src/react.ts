@@ -13,6 +13,11 @@ import type { ConnectionState } from "./session/session.js";
 import { detailsOf } from "./wire/profile.js";
 import type { CallDetails } from "./wire/profile.js";
 
+export { useCallMedia } from "./react/media.js";
+export type { CallMediaState, MemberMedia } from "./react/media.js";
+export { Track } from "./react/track.js";
+export type { TrackProps } from "./react/track.js";
+
 export interface RingfleetState {
   readonly connection: ConnectionState;
   /** The invitations that ring here, or whose accept is not confirmed yet, the oldest first. */
@@ -31,6 +36,8 @@ export interface CallsState {
   readonly call: Call | undefined;
   /** All calls that have not ended, the oldest first. */
   readonly calls: readonly Call[];
+  /** The call that has ended last, with its `outcome` and `end`. The next call or login clears it. */
+  readonly ended: Call | undefined;
 }
 
 /**
@@ -80,9 +87,10 @@ export function useCalls(client: Client): CallsState {
   useEffect(() => client.on("call", () => undefined), [client]);
   const connection = useValue(subscribe, () => client.connection);
   const calls = useValue(subscribe, () => client.calls);
+  const ended = useValue(subscribe, () => client.endedCall);
   return useMemo(
-    () => ({ connection, ringing: calls.filter(rings), call: inProgress(calls), calls }),
-    [connection, calls],
+    () => ({ connection, ringing: calls.filter(rings), call: inProgress(calls), calls, ended }),
+    [connection, calls, ended],
   );
 }
 

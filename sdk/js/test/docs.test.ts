@@ -12,16 +12,13 @@ import type { TestContext } from "node:test";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { build, transform } from "esbuild";
-import * as react from "react";
-import * as renderer from "react-test-renderer";
 import { WebSocket } from "ws";
 import { Client } from "../src/index.js";
-import type { ClientOptions } from "../src/index.js";
-import * as hooks from "../src/react.js";
+import type { ClientOptions, IncomingCall } from "../src/index.js";
 import { createInstance } from "../src/rtm.js";
 import type { RtmClient } from "../src/rtm.js";
-import { blocksOf, bundleSnippet, replaced } from "./manual.js";
-import { TestNode } from "./node.js";
+import { blocksOf, bundleSnippet, codeBelow, replaced } from "./manual.js";
+import { freePort, TestNode } from "./node.js";
 import { logout, phone, until } from "./phone.js";
 import { talker } from "./talker.js";
 
@@ -65,6 +62,7 @@ test("the snippets compile under strict", (t) => {
   // Declarations that the snippets leave to the app.
   const app = `
 declare function joinRoom(channelId?: string): void;
+declare function leaveRoom(): void;
 declare function showRinging(...about: unknown[]): { readonly answer: Promise<boolean>; close(): void };
 declare function hideRinging(): void;
 declare function toast(text: string): void;
@@ -153,9 +151,10 @@ test("the file of docs/apps/agora.md stands in for agora-rtm-sdk, and an app kee
     blocks("docs/apps/agora.md", "js").find((code) => code.startsWith("// src/ringfleet.js"))!,
   );
   const app = `
-    import AgoraRTM from "agora-rtm-sdk";
-    const client = AgoraRTM.createInstance("f0e1d2c3b4a5968778695a4b3c2d1e0f");
-    export default client.createLocalInvitation("bob").state === AgoraRTM.LocalInvitationState.IDLE;`;
+    import AgoraRTM, { createInstance, LocalInvitationState } from "agora-rtm-sdk";
+    const appId = "f0e1d2c3b4a5968778695a4b3c2d1e0f";
+    const states = [AgoraRTM.createInstance, createInstance].map((create) => create(appId).createLocalInvitation("bob").state);
+    export default states[0] === AgoraRTM.LocalInvitationState.IDLE && states[1] === LocalInvitationState.IDLE;`;
   const { outputFiles } = await build({
     stdin: { contents: app, resolveDir: folder },
     alias: { "agora-rtm-sdk": file, "ringfleet/rtm": join(root, "sdk/js/src/rtm.ts") },
@@ -169,11 +168,42 @@ test("the file of docs/apps/agora.md stands in for agora-rtm-sdk, and an app kee
   assert.ok(bundle.default);
 });
 
+test("the new app of docs/apps/agora.md and an app on the layer ring each other, and both learn each hang-up", async (t) => {
+  const api = `127.0.0.1:${await freePort()}`;
+  const own = await TestNode.start("--api-address", api);
+  const old = createInstance(own.url, { WebSocket });
+  const heard: unknown[] = [];
+  old.on("RemoteInvitationReceived", (invitation) => invitation.accept());
+  old.on("MessageFromPeer", (message) => heard.push(message.text));
+  await old.login({ uid: "bob" });
+  t.after(() => old.logout());
+  const app = webApp(t, own);
+  let left = 0;
+  const showRinging = (call: IncomingCall) => void call.accept();
+  const [code] = codeBelow("docs/apps/agora.md", "Old and new versions side by side");
+  await run(code!, { ...app.names, showRinging, leaveRoom: () => left++ });
+  t.after(() => own.kill());
+
+  await until(() => app.rooms.length === 1);
+  const request = { method: "POST", headers: { "Content-Type": "application/json" }, body: '{"user":"alice"}' };
+  assert.ok((await fetch(`http://${api}/ringfleet.api.v1.CallService/HangUp`, request)).ok);
+  await until(() => heard.length === 1);
+  assert.deepEqual([left, heard], [1, ["bye"]]);
+
+  old.createLocalInvitation("alice").send();
+  await until(() => app.rooms.length === 2);
+  await old.sendMessageToPeer({ text: "bye" }, "alice");
+  await until(() => heard.length === 2);
+  assert.equal(left, 2);
+});
+
 /** The blocks that no test has taken. Tests in Go cover the Go code and the requests to the API. */
 const untaken = {
   "javascript.md": blocksOf("docs/apps/javascript.md"),
   "invitations.md": blocksOf("docs/apps/invitations.md").filter((block) => block.language !== "go"),
   "recipes.md": blocksOf("docs/apps/recipes.md").filter((block) => block.language !== "sh"),
+  // scripts/package.js runs the test for React.
+  "testing.md": blocksOf("docs/apps/testing.md").filter((block) => block.language !== "tsx"),
 };
 
 /** Declares a test that takes the next blocks below a heading of a page, one for each language. */
@@ -278,29 +308,6 @@ testBlocks("invitations.md", "Invite and answer", ["ts"], async (t, code) => {
   assert.deepEqual([rooms[1], asked], ["room-8", ["bob calls"]]);
 });
 
-testBlocks("javascript.md", "React and Vue", ["tsx"], async (t, code) => {
-  t.mock.method(console, "error", () => undefined); // the renderer says that it is deprecated
-  const app = webApp(t);
-  const { useEffect } = react;
-  const Phone = (await run(code, { ...app.names, ...hooks, React: react, useEffect }, "Phone")) as react.FC;
-  // eslint-disable-next-line @typescript-eslint/no-deprecated -- the small renderer is enough for one button
-  const tree = renderer.create(react.createElement(Phone));
-  const shows = (part: string) => until(() => JSON.stringify(tree.toJSON()).includes(part), `the page shows ${part}`);
-  const click = () => {
-    (tree.root.findByType("button").props as { onClick(): void }).onClick();
-  };
-  await until(() => app.client.connection === "connected");
-  const call = (await loggedIn(t, "bob")).call("alice");
-  await shows('"Answer ","bob"');
-  click();
-  await shows('"Hang up (","connected"');
-  click();
-  assert.equal((await call.ended).reason, "HUNG_UP");
-  await shows("null");
-  tree.unmount();
-  await until(() => app.client.connection === "disconnected");
-});
-
 testBlocks("invitations.md", "A team", ["ts"], async (t, code) => {
   const [bob, carol] = await Promise.all([loggedIn(t, "bob"), loggedIn(t, "carol")]);
   const { names, rooms } = webApp(t);
@@ -346,8 +353,8 @@ testBlocks("recipes.md", "Missed calls", ["ts"], async (t, code) => {
   assert.match(toasts.join(), /^alice has called at [^,]*\d:\d\d[^,]*$/);
 });
 
-testBlocks("recipes.md", "Testing your app", ["js"], async (t, code) => {
-  const flags = /^ringfleet (.*)/m.exec(text("docs/apps/recipes.md"))![1]!.split(" ");
+testBlocks("testing.md", "Against a real node", ["sh", "js"], async (t, command, code) => {
+  const flags = command.trim().split(" ").slice(1);
   const own = await TestNode.start(...flags);
   t.after(() => own.kill());
   const tests: ((t: TestContext) => Promise<void>)[] = [];

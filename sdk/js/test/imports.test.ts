@@ -20,9 +20,11 @@ const layers = [
   "livekit",
   "api",
   "ui",
+  "react",
   "react-native",
   "rtm",
   "server",
+  "testing",
   ".",
 ];
 

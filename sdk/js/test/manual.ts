@@ -41,7 +41,7 @@ export function replaced(code: string, part: string, replacement: string): strin
 /** Bundles a snippet with the SDK's sources, as an ES module. */
 export async function bundleSnippet(contents: string, loader: "ts" | "tsx" = "ts"): Promise<string> {
   const source = (name: string) => fileURLToPath(new URL(`../../src/${name}.ts`, import.meta.url));
-  const entries = ["webrtc", "livekit", "ui", "web-push", "service-worker", "server"];
+  const entries = ["webrtc", "livekit", "ui", "web-push", "service-worker", "server", "react"];
   const { outputFiles } = await build({
     stdin: { contents, loader, resolveDir: fileURLToPath(new URL(".", import.meta.url)) },
     alias: { ringfleet: source("index"), ...Object.fromEntries(entries.map((e) => [`ringfleet/${e}`, source(e)])) },

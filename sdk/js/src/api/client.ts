@@ -121,6 +121,8 @@ export interface Client {
   readonly connection: ConnectionState;
   /** The calls that have not ended, the oldest first. Each change creates a new array. */
   readonly calls: readonly Call[];
+  /** The call that has ended last, for a screen that says how it has ended. The next call or login clears it. */
+  readonly endedCall: Call | undefined;
   /** The invitations that have not ended. Each change creates a new array. */
   readonly invitations: readonly Invitation[];
   /** The apps that a device may register for. Empty without a session, and if the nodes send no pushes. */
@@ -391,6 +393,7 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     listening: () => events.has("call") || events.has("invitation") || events.has("change"),
     changed,
     connection(state, error) {
+      if (connection === "disconnected" && state === "connecting") phone.forgetEnded(); // the user may have changed
       connection = state;
       observe({ type: "connection", state, error });
       events.emit("connection", state, error);
@@ -548,6 +551,9 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     },
     get calls() {
       return phone.calls();
+    },
+    get endedCall() {
+      return phone.endedCall();
     },
     get invitations() {
       return invitations;

@@ -54,6 +54,7 @@ export function newPhone(host: PhoneHost) {
   const owners = new WeakMap<Invitation, LiveCall>();
   /** The calls that have not ended. */
   let calls: readonly Call[] = [];
+  let endedCall: Call | undefined;
   /** One promise for each hang-up that a new invitation waits for. */
   const hangUps = new Set<Promise<void>>();
   /** The invitations of the calls that the page had before a reload. They ran together there. */
@@ -113,6 +114,7 @@ export function newPhone(host: PhoneHost) {
     unroute: (id, live) => byId.get(id) === live && byId.delete(id),
     changed({ call }, before) {
       calls = Array.from(all, (live) => live.call).filter(({ end }) => !end);
+      if (call.state === "ended" && before !== "ended") endedCall = call;
       host.changed();
       if (call.state === "ending" && isEngaged(before)) {
         const wait: Promise<void> = atMost(after, hangUpWaitMs, call.ended).then(() => void hangUps.delete(wait));
@@ -128,7 +130,9 @@ export function newPhone(host: PhoneHost) {
     invitations.forEach((invitation) => owners.set(invitation, live));
     rivalryOf(live.call).endedByAccept = () => endedByAccept(live.call);
     rivalryOf(live.call).others = () => calls.filter((call) => call !== live.call);
+    if (seat) rivalryOf(live.call).takenOver = reloaded.has(live.call.invitation) ? "reload" : "move";
     all.add(live);
+    endedCall = undefined;
     if (seat) live.takeSeat(seat);
     else live.update();
     return live.call;
@@ -206,6 +210,12 @@ export function newPhone(host: PhoneHost) {
 
   return {
     calls: () => calls,
+
+    endedCall: () => endedCall,
+
+    forgetEnded() {
+      endedCall = undefined;
+    },
 
     /** Returns the leg of an answered call. */
     legOf: (call: Call) => owners.get(call.invitation)?.answeredLeg(),

@@ -13,6 +13,8 @@ interface Rivalry {
   endedByAccept?: () => Call[];
   /** Returns the client's other calls that have not ended. */
   others?: () => Call[];
+  /** Set if this client has taken the call over, from the previous page in its tab or from another device. */
+  takenOver?: "reload" | "move";
 }
 
 /** The client and the element may be in different bundles, so the symbol is global. */

@@ -4,7 +4,8 @@
  * @module
  */
 
-const monotonic = typeof performance === "object" ? performance : Date;
+/** The global is read at each use, because the fake timers of Vitest and Jest replace it. */
+const monotonic = () => (typeof performance === "object" ? performance : Date).now();
 
 /** The wall clock may gain this many milliseconds between two readings without counting as sleep. */
 const maxDrift = 2_000;
@@ -89,7 +90,7 @@ export function newClock(tick: () => void, timers?: TimerFunctions): Clock {
   let timerAt = Infinity;
   let setWhileHidden = false;
 
-  const now = () => monotonic.now() + 1;
+  const now = () => monotonic() + 1;
   let offset = Date.now() - now();
 
   const stop = () => {

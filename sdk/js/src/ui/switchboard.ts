@@ -50,10 +50,7 @@ export class Switchboard {
       }),
       client.on("call", (call) => this.update(call)),
       client.on("change", () => this.update()),
-      client.on("rejoined", (call) => {
-        this.update(call);
-        for (const line of this.lines) if (line.call === call) line.reloaded = true;
-      }),
+      client.on("rejoined", (call) => this.update(call)),
     ];
   }
 
