@@ -28,18 +28,19 @@ function writeFilesOf(page) {
 
 function testReactScreen() {
   const installed = (name) => join(folder, "node_modules/.bin", name);
+  const patient = ["--testTimeout=300000"]; // a busy machine needs longer than the default of 5 s
   writeFilesOf("apps/react.md");
   writeFilesOf("apps/testing.md");
   const options = ["--strict", "--noEmit", "--skipLibCheck", "--module", "preserve", "--jsx", "react-jsx"];
   run(folder, bin("tsc"), ...options, "main.tsx", "Phone.test.tsx");
-  run(folder, installed("vitest"), "run", "Phone.test.tsx");
+  run(folder, installed("vitest"), "run", ...patient, "Phone.test.tsx");
 
   const forVitest = readFileSync(join(folder, "Phone.test.tsx"), "utf8");
   const forJest = forVitest.replace('"vitest"', '"@jest/globals"').replace(/\bvi\b/g, "jest");
   writeFileSync(join(folder, "jest.tsx"), forJest);
   const toCommonJS = ["--bundle", "--packages=external", "--format=cjs", "--jsx=automatic"];
   run(folder, bin("esbuild"), "jest.tsx", ...toCommonJS, "--outfile=jest.test.js");
-  run(folder, installed("jest"), "--env=jsdom", "--transform={}", "jest.test.js");
+  run(folder, installed("jest"), "--env=jsdom", "--transform={}", ...patient, "jest.test.js");
 }
 
 try {
