@@ -109,7 +109,10 @@ async function realPeer(at: TestNode, user: string, callee: string) {
   let isInCall = false;
   const peer: Peer = {
     messages,
-    call: (options) => Promise.resolve(follow(self.client.call(callee, options))),
+    call(options) {
+      follow(self.client.call(callee, options));
+      return Promise.resolve();
+    },
     accept: (response) => withCall((call) => call.accept(response)),
     decline: (response) => withCall((call) => call.hangUp(response)),
     hangUp: (text) => withCall((call) => call.hangUp(text)),
@@ -167,7 +170,10 @@ function story(name: string, play: (world: World) => Promise<void>, at = () => n
       client: alice.client,
       bob: bob.peer,
       carol: carol.peer,
-      setConnected: (connected) => Promise.resolve(alice.block(!connected)),
+      setConnected(connected) {
+        alice.block(!connected);
+        return Promise.resolve();
+      },
       async check() {
         const snapshot = expected.shift();
         const isSame = () => isDeepStrictEqual(sent.snapshot(real), snapshot);
