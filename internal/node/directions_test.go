@@ -618,22 +618,29 @@ func TestADirectionOutlastsItsSources(t *testing.T) {
 			d.expectDirected()
 		})
 	}
-	runDirected(t, "a ring is resumed with an answer that directs nothing", nil, func(d *directed) {
-		d.answer("ann", full)
-		d.must(errors.Join(d.ann.Close(), d.rider.Close()))
-		d.ann = d.appOn(d.Nodes()[1], "ann", "phone")
-		route := &roamer{fleet: d.fleet, node: "a"}
-		d.rider = d.appOn(route, "rider", "phone")
-		out := d.dial("ann")
-		d.answer("ann", invitation.Decision{})
-		route.reconnectTo("c")
-		d.Kill("a")
-		d.wait(15 * time.Second)
-		d.same("the caller's screen", out.PeerProfile(), asDriver)
-		d.accept(d.ann)
-		d.wait(5 * time.Second)
-		d.expectDirected()
-	})
+	for name, second := range map[string]invitation.Decision{
+		"directs nothing": {},
+		"has other names": {CallerProfile: asHelper, CalleeProfile: asHelper},
+	} {
+		runDirected(t, "a ring is resumed with an answer that "+name, nil, func(d *directed) {
+			d.answer("ann", full)
+			d.must(errors.Join(d.ann.Close(), d.rider.Close()))
+			d.ann = d.appOn(d.Nodes()[1], "ann", "phone")
+			route := &roamer{fleet: d.fleet, node: "a"}
+			d.rider = d.appOn(route, "rider", "phone")
+			out := d.dial("ann")
+			d.answer("ann", second)
+			route.reconnectTo("c")
+			d.Kill("a")
+			d.wait(15 * time.Second)
+			if second.CalleeProfile.Name == "" {
+				d.same("the caller's screen", out.PeerProfile(), asDriver)
+			}
+			d.accept(d.ann)
+			d.wait(5 * time.Second)
+			d.expectDirected()
+		})
+	}
 }
 
 func TestMistakesAndLimitsOfDirections(t *testing.T) {

@@ -55,6 +55,7 @@ func (l *leg) noteInvitation(s *Step, pairedElsewhere bool) {
 	l.trust.hasInvitation, l.identity.ChannelID = true, channelID
 	l.takeInvitationTag(s)
 	l.takeDirection(s, s.Home.DirectionOf(l.id, l.side))
+	_, l.trust.directionAskedAgain = s.Home.TagOf(l.id, l.side, l.link.peer)
 	l.trust.cameLate = s.Home.Acceptance(l.id) != home.NotAccepted
 	if l.side == invitation.Callee && !pairedElsewhere {
 		l.adoptSerial(newSerial(s))

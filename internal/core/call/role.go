@@ -47,6 +47,22 @@ func (l *leg) takeDirection(s *Step, d *protocol.Direction) {
 	}
 }
 
+// learnDirection applies the direction in a Sync from the other side of a call of two. d may be nil. If the caller has
+// resumed its send at this home, may-invite was asked again. The names with which the callee has rung then win.
+func (l *leg) learnDirection(s *Step, d *protocol.Direction) {
+	if d != nil && l.trust.directionAskedAgain {
+		l.trust.directionAskedAgain = false
+		again, first := l.direction.OrZero(), *d
+		first.Caller, first.Callee = cmp.Or(first.Caller, l.role().Profile), cmp.Or(first.Callee, again.Callee)
+		first.Dialed, first.RelayOnly = cmp.Or(first.Dialed, again.Dialed), first.RelayOnly || again.RelayOnly
+		if first.Caller != again.Caller || first.Callee != again.Callee {
+			l.direction, l.directed = nil, &protocol.Role{RelayOnly: l.role().RelayOnly}
+			d = &first
+		}
+	}
+	l.takeDirection(s, d)
+}
+
 // dialed returns the id in the question about the call's address, or zero.
 func (l *leg) dialed() invitation.ID {
 	if l.group != nil {

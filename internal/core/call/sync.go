@@ -114,7 +114,7 @@ func (l *leg) merge(s *Step, p *peer, e *Envelope) {
 
 	p.merge(s, e, l.endIn(in))
 	l.learnIdentity(p, in)
-	l.takeDirection(s, in.Direction)
+	l.learnDirection(s, in.Direction)
 	if in.NoOrders {
 		p.inquiries, p.inquireAt = 0, 0
 	}

@@ -47,6 +47,8 @@ type trust struct {
 	tagAskedAgain bool // see tag.go
 	withAPI       bool // the other side of the accept is the API
 	cameLate      bool // the invitation was accepted before the home had it together with this leg
+
+	directionAskedAgain bool // see learnDirection
 }
 
 // permission says whether the caller may invite the callee. A higher value replaces a lower one.
