@@ -105,6 +105,16 @@ func TestMayInviteIsAskedAboutUsersWhoMeet(t *testing.T) {
 		m.expectEntering("ann invites eve to [ann ben cat]")
 		m.expectMembers("ann", "ann ben cat")
 	})
+	runMeeting(t, "a join that needs the relay fails without a relay", func(m *meeting) {
+		m.beginOpen("fay")
+		m.ringing("fay").HangUp("")
+		m.wait(time.Second)
+		m.add("cat", "ben", "1", "")
+		m.accept("ben")
+		m.limit("fay", invitation.Decision{RelayOnly: true})
+		m.expectKeptOut(m.join("fay"))
+		m.expectMembers("ann", "ann ben cat")
+	})
 	runMeeting(t, "a return is asked about once, with the user who has invited", func(m *meeting) {
 		m.beginOpen("fay")
 		m.accept("fay")

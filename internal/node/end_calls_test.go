@@ -575,6 +575,17 @@ func TestEndCallsOfTheAPI(t *testing.T) {
 			e.expectHungUp(time.Second, in)
 		})
 	}
+	runEnding(t, "without the store, it ends what it finds and asks for a repetition", func(e *ending) {
+		send(e)
+		in := <-e.bob.rings
+		e.must(in.Accept(e.t.Context(), ""))
+		e.wait(time.Minute)
+		e.must(e.closeStore())
+		request := &apipb.EndCallsRequest{User: "bob", Tag: tripTag, Text: tripText}
+		_, err := e.Nodes()[0].API().EndCalls(e.t.Context(), connect.NewRequest(request))
+		e.same("the code", connect.CodeOf(err), connect.CodeUnavailable)
+		e.expectHungUp(time.Second, in)
+	})
 }
 
 func TestEndCallsInGoWithoutAHook(t *testing.T) {

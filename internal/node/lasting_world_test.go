@@ -26,6 +26,8 @@ import (
 // lasting is three nodes with skewed clocks, a store and a back end. The joinable apps of alice and bob are on the
 // nodes a and b. Node c has alice in its part of the directory.
 type lasting struct {
+	closeStore func() error
+
 	*fleet
 	t          *testing.T
 	backEnd    backEnd
@@ -82,6 +84,7 @@ func runLasting(t *testing.T, name string, adjust func(*ringfleet.Config), test 
 		synctest.Test(t, func(t *testing.T) {
 			w := &lasting{fleet: newFleet(t, peers.NetworkOptions{}), t: t, decision: invitation.Decision{Allow: true}}
 			db := testdb.Quick(t, filepath.Join(t.TempDir(), "ringfleet.db"))
+			w.closeStore = db.Close
 			w.Config.Events, w.Adjust = w.backEnd.config(), func(c *ringfleet.Config) {
 				w.starts++
 				skew := time.Duration(w.starts%4) * 30 * time.Second
