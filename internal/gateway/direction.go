@@ -84,6 +84,16 @@ func (g *Gateway) cannotDirect(caller invitation.User, d *invitation.Decision) *
 	return nil
 }
 
+// entersWithoutRelay reports whether a user would enter a call with a demand for a relay that the node does not have.
+// That user could get no media.
+func (g *Gateway) entersWithoutRelay(q *invitation.Question, d *invitation.Decision) bool {
+	if !q.Entering || !d.RelayOnly || g.hasRelay(q.Callee) {
+		return false
+	}
+	g.sampledLog.Log(slog.LevelWarn, "direction", "join refused: "+invitation.NoRelay.Refusal().Text())
+	return true
+}
+
 // redirect rejects a send to an address. If the device can go on with a team, the answer says how.
 func (g *Gateway) redirect(q invitation.Question, send *protocol.Call, grant Grant) protocol.Answer {
 	a := protocol.Answer{Error: invitation.Forbidden, Refusal: invitation.IsAddress.Refusal()}

@@ -118,7 +118,7 @@ func (g *Gateway) DecideCall(q invitation.Question, done func(invitation.Decisio
 			a, d = g.mayCall(q)
 		}
 		if a.Error != invitation.Unavailable {
-			d.Allow = a.Error == invitation.OK
+			d.Allow = a.Error == invitation.OK && !g.entersWithoutRelay(&q, &d)
 			done(d)
 		}
 	})

@@ -77,16 +77,20 @@ func (s *Storage) HasCallToAddress(ctx context.Context, address invitation.User,
 }
 
 // OpenRecords returns the accepted invitations of a user whose calls have no end in the history. It selects them by a
-// tag, or by an id if the tag is "". The result is empty if the store does not answer.
+// tag, or by an id if the tag is "". Without a history the result is empty.
 func (s *Storage) OpenRecords(
 	ctx context.Context, user invitation.User, tag string, id invitation.ID,
-) (open []outcomes.Outcome) {
-	if !s.KeepsHistory() || s.failure.Load() != nil {
-		return nil
+) (open []outcomes.Outcome, err error) {
+	if !s.KeepsHistory() {
+		return nil, nil
+	}
+	if err := s.failure.Load(); err != nil {
+		return nil, *err
 	}
 	ctx, cancel := context.WithTimeout(ctx, outcomeTimeout)
 	defer cancel()
-	records, _ := s.config.Store.History(ctx, sqlstore.Query{User: user, Tag: tag, ID: id, Limit: outcomes.DefaultPerUser})
+	query := sqlstore.Query{User: user, Tag: tag, ID: id, Limit: outcomes.DefaultPerUser}
+	records, err := s.config.Store.History(ctx, query)
 	for _, r := range records {
 		if r.Outcome == invitation.Accepted && r.Call == nil && r.CallID.IsZero() {
 			open = append(open, outcomes.Outcome{
@@ -94,7 +98,7 @@ func (s *Storage) OpenRecords(
 			})
 		}
 	}
-	return open
+	return open, err
 }
 
 func (s *Storage) outcomeOf(ctx context.Context, q sqlstore.Query) (invitation.LocalState, invitation.Reason, error) {

@@ -64,13 +64,13 @@ func (u *Users) endAtAnyStage(ctx context.Context, r *apipb.EndCallsRequest) (*a
 		late, callsErr = u.endAnswered(ctx, user, end)
 		calls = append(calls, late...)
 	}
-	ofAPI := u.callsOfAPI(ctx, user, end)
+	ofAPI, historyErr := u.callsOfAPI(ctx, user, end)
 	u.endElsewhere(ctx, end.Text, slices.Concat(stopped.accepted, otherMembers(user, calls), ofAPI))
 
 	awaitCopy(ctx)
 	sleep.For(ctx, time.Until(earliestResponse))
 	out.Calls, out.CanceledInvitationIds = calls, stopped.canceled
-	return out, cmp.Or(findErr, callsErr, stopErr)
+	return out, cmp.Or(findErr, callsErr, stopErr, historyErr)
 }
 
 // parseEnd returns the order of a request. It returns nil after an error, and if the request can match no call.
@@ -150,8 +150,11 @@ func otherMembers(user invitation.User, calls []*apipb.Call) (members []answered
 }
 
 // callsOfAPI returns the other sides of the calls that the API has placed or accepted for a user. No device of the user
-// has such a call, so only its outcome and the history name it.
-func (u *Users) callsOfAPI(ctx context.Context, user invitation.User, end *orders.End) (calls []answeredCall) {
+// has such a call, so only its outcome and the history name it. If the history does not answer, it returns the calls of
+// the recent outcomes together with an error.
+func (u *Users) callsOfAPI(
+	ctx context.Context, user invitation.User, end *orders.End,
+) (calls []answeredCall, err error) {
 	accepted := func(o *outcomes.Outcome) bool {
 		ids := []invitation.ID{o.ID}
 		if dialed, err := invitation.ParseID(o.Group); err == nil && o.Address != "" {
@@ -160,7 +163,12 @@ func (u *Users) callsOfAPI(ctx context.Context, user invitation.User, end *order
 		return o.Outcome == invitation.Accepted && o.Roster == nil && matches(end, o.Tag, ids...)
 	}
 	recent := u.Outcomes.List(accepted, user, outcomes.Point{}, outcomes.DefaultPerUser)
-	for _, o := range append(recent, u.OpenRecords(ctx, user, end.Tag, end.ID)...) {
+	older, err := u.OpenRecords(ctx, user, end.Tag, end.ID)
+	if err != nil {
+		err = apierror.New(connect.CodeUnavailable,
+			"the history does not answer, so an older call of the API may go on; the other steps are done")
+	}
+	for _, o := range append(recent, older...) {
 		switch {
 		case o.Caller == user && o.CallerDevice == invitation.Agent:
 			calls = append(calls, answeredCall{o.Callee, o.ID})
@@ -168,7 +176,7 @@ func (u *Users) callsOfAPI(ctx context.Context, user invitation.User, end *order
 			calls = append(calls, answeredCall{o.Caller, o.ID})
 		}
 	}
-	return calls
+	return calls, err
 }
 
 // matches reports whether an order is for a call with a tag and with any of the ids.

@@ -34,7 +34,7 @@ type Users struct {
 	Remote   *rpc.Nodes
 	Outcomes *outcomes.Store
 	// OpenRecords returns a user's accepted invitations with a tag or an id, whose calls have no end in the history.
-	OpenRecords func(ctx context.Context, user invitation.User, tag string, id invitation.ID) []outcomes.Outcome
+	OpenRecords func(ctx context.Context, user invitation.User, tag string, id invitation.ID) ([]outcomes.Outcome, error)
 	Locations   *Locations
 	Orders      *orders.Orders
 	Replicas    *replication.Group
