@@ -35,6 +35,9 @@ TAGGED ?=
 # Build tags for everything that a run builds, the nodes included: make chaos-smoke TAGS=brokenrecovery.
 export GOFLAGS := $(strip $(GOFLAGS) $(if $(TAGS),-tags=$(TAGS)))
 
+# This flag adds the random searches to the tests of the examples; see docs/contributors/verification.md.
+SEARCHES := -overlay internal/verify/testdata/searches/overlay.json
+
 .PHONY: help
 help: ## Show this list
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  %-17s %s\n", $$1, $$2 }' Makefile
@@ -49,7 +52,7 @@ build: ## Build everything; the commands go to bin/
 
 .PHONY: test
 test: ## Run every test (what CI and the README run; FULL=1: scale tests and random searches at full size)
-	TEST_FULL=$(FULL) go test $(if $(FULL),-timeout 1h) $(PKG)
+	TEST_FULL=$(FULL) go test $(SEARCHES) $(if $(FULL),-timeout 1h) $(PKG)
 
 .PHONY: race
 # These packages have no goroutines, or their tests only start other processes.
@@ -63,11 +66,11 @@ WITH_SQLITE = store(/.*)?|internal/storage(/sqlstore)?|internal/node(/calllog)?|
 # fire them at once (compare go.dev/issue/78156). The detector finds races between goroutines of one thread, too.
 # -parallel 1: a bubble would take that thread from tests with real sockets.
 race: ## Run the tests of concurrent packages with the race detector (FULL=1: the slow ones, too)
-	go test -race -short -cpu 1 -parallel 1 -timeout $(if $(FULL),2h,30m) $$(go list $(PKG) | grep -vE '$(RACELESS)')
+	go test $(SEARCHES) -race -short -cpu 1 -parallel 1 -timeout $(if $(FULL),2h,30m) $$(go list $(PKG) | grep -vE '$(RACELESS)')
 
 .PHONY: lint
 lint: ## go vet, golangci-lint and buf's rules for the messages
-	go vet ./...
+	go vet $(SEARCHES) ./...
 	scripts/tool golangci-lint run
 	cd tools/beside && $$(../../scripts/tool -path golangci-lint) run
 	cd push/check && $$(../../scripts/tool -path golangci-lint) run
@@ -267,7 +270,7 @@ network-test: ## Test real nodes behind nginx and HAProxy in network namespaces 
 compat: sdk/js/node_modules/.package-lock.json ## Check the examples, SDKs, schemas, tickets, stores and nodes of the previous release with this commit (FULL=1: also its SDKs for phones)
 	go test ./internal/core/call -run TestPromised
 	TEST_POSTGRES=1 go test ./internal/storage/sqlstore -run "^Test(SQLite|PostgreSQL)$$/Samples"
-	TEST_POSTGRES=1 go test ./internal/verify/fleet -count=1 $(VERBOSE) -timeout 2h -run TestOlder -fleet.size $(if $(FULL),full,short)
+	TEST_POSTGRES=1 go test ./internal/verify/fleet -count=1 $(VERBOSE) -timeout 2h -run 'TestOlder|OutsideTheCheckout' -fleet.size $(if $(FULL),full,short)
 	$(MAKE) --no-print-directory upgrade-test
 
 .PHONY: upgrade-test
@@ -322,11 +325,11 @@ deliveries: ## Deliver events to a receiver with faults in 500 random plans (min
 
 .PHONY: platform-search
 platform-search: ## Play 300 random days of the example platform (minutes); PLATFORMFLAGS='-search.from N -search.count 1'
-	go test -count=1 -timeout 1h ./examples/platform -run '^TestSearch$$' -search.faults -search.count 300 $(PLATFORMFLAGS)
+	go test $(SEARCHES) -count=1 -timeout 1h ./examples/platform -run '^TestSearch$$' -search.faults -search.count 300 $(PLATFORMFLAGS)
 
 .PHONY: rides-search
 rides-search: ## Play 300 random days of the example of rides (minutes); RIDESFLAGS='-search.from N -search.count 1'
-	go test -count=1 -timeout 1h ./examples/rides -run '^TestSearch$$' -search.faults -search.count 300 $(RIDESFLAGS)
+	go test $(SEARCHES) -count=1 -timeout 1h ./examples/rides -run '^TestSearch$$' -search.faults -search.count 300 $(RIDESFLAGS)
 
 # GOGC=200 is the default of the node's command.
 .PHONY: million

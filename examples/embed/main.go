@@ -100,6 +100,20 @@ func (b bills) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	fmt.Fprintf(w, "calls: %d, talk time: %d ms\n", calls, talkMs)
 }
 
+// nodeConfig returns the node's login, rule and bill. Tests use it, too.
+func nodeConfig(db *sql.DB) ringfleet.Config {
+	return ringfleet.Config{
+		Authenticator: users,
+		Decide:        decide,
+		Events: events.Config{Sinks: []events.SinkConfig{
+			{Name: "bills", Sink: bills{db}, Kinds: []invitation.EventKind{
+				invitation.EventCallEnded, invitation.EventMemberLeft,
+			}},
+		}},
+		Origins: []string{"http://localhost:5173"}, // where your pages come from
+	}
+}
+
 // serve runs the node and the web server until ctx is done. Its files are in the working directory.
 func serve(ctx context.Context, listener net.Listener, api *ringfleet.APIConfig) error {
 	db, err := sql.Open("sqlite", "bills.db")
@@ -117,18 +131,9 @@ func serve(ctx context.Context, listener net.Listener, api *ringfleet.APIConfig)
 	}
 	defer store.Close()
 
-	node, err := ringfleet.Start(ringfleet.Config{
-		Authenticator: users,
-		Decide:        decide,
-		Events: events.Config{Sinks: []events.SinkConfig{
-			{Name: "bills", Sink: bills{db}, Kinds: []invitation.EventKind{
-				invitation.EventCallEnded, invitation.EventMemberLeft,
-			}},
-		}},
-		Store:   store,
-		API:     api,
-		Origins: []string{"http://localhost:5173"}, // where your pages come from
-	})
+	config := nodeConfig(db)
+	config.Store, config.API = store, api
+	node, err := ringfleet.Start(config)
 	if err != nil {
 		return err
 	}

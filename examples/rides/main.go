@@ -36,19 +36,19 @@ func main() {
 	}
 }
 
-func start() (s *service, err error) {
-	s = &service{db: newDatabase()}
+// developmentConfig lets anybody log in as any user, because this example has no accounts.
+func (s *service) developmentConfig() ringfleet.Config {
 	config := s.nodeConfig()
 	config.Authenticator = auth.Development{}
-	s.node, err = ringfleet.Start(config)
-	return s, err
+	return config
 }
 
 func run(ctx context.Context, out io.Writer) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	s, err := start()
-	if err != nil {
+	s := &service{db: newDatabase()}
+	var err error
+	if s.node, err = ringfleet.Start(s.developmentConfig()); err != nil {
 		return err
 	}
 	id := s.db.begin("rider-1", "driver-1")

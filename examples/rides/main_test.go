@@ -10,6 +10,7 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/ringfleettest"
 )
 
 func check(t *testing.T, err error) {
@@ -37,16 +38,13 @@ the bill of trip-1: 2s
 
 func TestWhoMayCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, err := start()
-		check(t, err)
-		defer func() { check(t, s.node.Shutdown(t.Context())) }()
-		phones, rings := map[invitation.User]*client.Client{}, make(chan string, 10)
+		s := &service{db: newDatabase()}
+		node := ringfleettest.Start(t, s.developmentConfig())
+		phones, rings := map[invitation.User]*ringfleettest.Phone{}, make(chan string, 10)
 		for _, user := range []invitation.User{"rider-1", "driver-1", "rider-2", "agent-2"} {
-			phones[user], err = client.Dial(t.Context(), s.node, client.Options{User: user, OnCall: func(c *client.Call) {
+			phones[user] = node.Login(ringfleettest.Login{User: user, OnCall: func(c *client.Call) {
 				rings <- string(user) + " sees " + c.PeerProfile().Name
 			}})
-			check(t, err)
-			defer phones[user].Close()
 		}
 		dial := func(caller, callee invitation.User, want string) {
 			t.Helper()
@@ -75,6 +73,30 @@ func TestWhoMayCall(t *testing.T) {
 		time.Sleep(5*time.Minute - time.Second)
 		dial("rider-1", "my-driver", "driver-1 sees Your rider")
 		dial("rider-1", "my-driver", "refused")
+	})
+}
+
+func TestACallIsBilledToItsTrip(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &service{db: newDatabase()}
+		node := ringfleettest.Start(t, s.developmentConfig())
+		s.node = node.Node
+		rider := node.Login(ringfleettest.Login{User: "rider-1"})
+		driver := node.Login(ringfleettest.Login{User: "driver-1"})
+		id := s.db.begin("rider-1", "driver-1")
+
+		_, err := rider.Call(t.Context(), "my-driver", client.CallOptions{})
+		check(t, err)
+		check(t, driver.NextCall().Accept(t.Context(), ""))
+		time.Sleep(10 * time.Minute)
+		check(t, s.cancelTrip(t.Context(), id))
+
+		if tag := node.NextEvent(invitation.EventCallEnded).Data.Tag; tag != id {
+			t.Errorf("the call has the tag %q, want %q", tag, id)
+		}
+		if got := s.db.talkTime(id).Round(time.Second); got != 10*time.Minute {
+			t.Errorf("the talk time is %v", got)
+		}
 	})
 }
 

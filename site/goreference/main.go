@@ -25,7 +25,7 @@ const module = "github.com/ringfleet/ringfleet"
 // folders have the packages that apps and embedders import.
 var folders = []string{
 	".", "client", "invitation", "gateway/auth", "events", "events/jetstream", "ice", "push", "relay", "store",
-	"store/postgres", "store/sqlite", "loadtest/generator",
+	"store/postgres", "store/sqlite", "loadtest/generator", "ringfleettest",
 }
 
 func main() {

@@ -31,12 +31,27 @@ func TestOlderGoExamples(t *testing.T) {
 	// Go runs only the examples of a package that exists.
 	write(t, filepath.Join(program, "doc.go"), "package ringfleet\n")
 	write(t, filepath.Join(program, "client", "doc.go"), "package client\n")
+	testAsModule(t, program, "-skip=TestLoad")
+}
 
-	requirements := strings.Replace(read(t, filepath.Join(checkout(t), "go.mod")), module, "example.com/older", 1)
+// TestGoExamplesOutsideTheCheckout: an embedder can copy these examples with their tests into another module.
+func TestGoExamplesOutsideTheCheckout(t *testing.T) {
+	requireSize(t)
+	program := t.TempDir()
+	for _, name := range []string{"embed", "platform", "rides"} {
+		check(t, os.CopyFS(filepath.Join(program, name), os.DirFS(filepath.Join(checkout(t), "examples", name))))
+	}
+	testAsModule(t, program)
+}
+
+// testAsModule makes a folder a module that requires this commit, and runs its tests with the given flags.
+func testAsModule(t *testing.T, program string, flags ...string) {
+	t.Helper()
+	requirements := strings.Replace(read(t, filepath.Join(checkout(t), "go.mod")), module, "example.com/program", 1)
 	requirements += fmt.Sprintf("\nrequire %s v0.0.0\nreplace %[1]s => %q\n", module, checkout(t))
 	write(t, filepath.Join(program, "go.mod"), requirements)
 	write(t, filepath.Join(program, "go.sum"), read(t, filepath.Join(checkout(t), "go.sum")))
-	runsIn(t, program, "go", "test", "-p=1", "-skip=TestLoad", "./...")
+	runsIn(t, program, "go", append([]string{"test", "-p=1", "./..."}, flags...)...)
 }
 
 // TestOlderWebExamples checks the types of the previous release's page and back ends against the TypeScript SDK of this

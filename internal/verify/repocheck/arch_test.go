@@ -41,6 +41,9 @@ var serverSide = []string{
 // vocabulary lists the packages whose types all state machines share.
 var vocabulary = []string{"./invitation", "./internal/core/protocol", "./internal/sys/mono"}
 
+// forExamples lists what the examples and their tests may import.
+var forExamples = slices.Concat(promised, []string{"std", "others", "./examples/..."})
+
 // layers lists the folders of internal, from the bottom up.
 var layers = []string{
 	"sys", "core", "wire", "peer", "gateway", "outbound", "storage", "api", "node", "command", "load", "verify",
@@ -266,7 +269,7 @@ var rules = []rule{
 	},
 	{
 		in:     []string{"./examples/..."},
-		only:   slices.Concat(promised, []string{"std", "others", "./examples/..."}),
+		only:   forExamples,
 		reason: "an example shows an embedder what an embedder can import",
 		bites:  sample{"examples/embed/main.go", "github.com/ringfleet/ringfleet/cluster"},
 	},
@@ -278,8 +281,8 @@ var rules = []rule{
 	},
 	{
 		in: []string{"./..."},
-		// The conformance suite is a test tool with a public command.
-		except: []string{"./internal/verify/...", "./sdk/conformance"},
+		// The conformance suite and ringfleettest are public tools for tests.
+		except: []string{"./internal/verify/...", "./sdk/conformance", "./ringfleettest"},
 		never:  []string{"./internal/verify/..."},
 		reason: "internal/verify has the test rigs; the node, the commands and the SDKs ship without them",
 		bites:  sample{"cmd/node/main.go", "github.com/ringfleet/ringfleet/internal/verify/testnode"},
@@ -291,6 +294,20 @@ func TestImportRules(t *testing.T) {
 	for _, r := range rules {
 		for _, breach := range r.breaches(files) {
 			t.Errorf("%s\n\tthe rule: %s", breach, r.reason)
+		}
+	}
+}
+
+// TestTestsOfExamplesImportOnlyPromisedPackages: an embedder can copy an example together with its tests.
+func TestTestsOfExamplesImportOnlyPromisedPackages(t *testing.T) {
+	for _, f := range repository(t) {
+		if !f.test || !matches("./examples/...", f.pkg()) {
+			continue
+		}
+		for _, imported := range f.imported() {
+			if !allowed(forExamples, imported) {
+				t.Errorf("%s imports %s, which is not promised", f.path, imported)
+			}
 		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 var goBlock = regexp.MustCompile("(?s)```go\n(.*?)```")
 
 const embeddingExamples = "examples/embed/main.go examples/platform/calls.go examples/platform/load_test.go " +
-	"example_test.go"
+	"example_test.go examples/embed/calls_test.go examples/platform/calls_test.go"
 
 // TestGoBlocks: the lines of each block of Go code in these pages appear in an example that runs, in the same order.
 func TestGoBlocks(t *testing.T) {
@@ -98,6 +98,23 @@ func TestBackends(t *testing.T) {
 func TestEmbeddingProgram(t *testing.T) {
 	if !strings.Contains(read(t, "docs/backends/embedding.md"), "```go\n"+read(t, "examples/embed/main.go")+"```") {
 		t.Error("docs/backends/embedding.md does not show examples/embed/main.go as it is")
+	}
+}
+
+var sqlConstant = regexp.MustCompile("(?s)const (?:createBills|keepBill) = `(.*?)`")
+
+// TestEmbeddingSQL: examples/embed stores its bills with the statements of the manual's recipe.
+func TestEmbeddingSQL(t *testing.T) {
+	words := func(text string) string { return strings.Join(strings.Fields(text), " ") }
+	statements := sqlConstant.FindAllStringSubmatch(read(t, "examples/embed/main.go"), -1)
+	if len(statements) != 2 {
+		t.Fatalf("examples/embed/main.go has %d of the 2 statements", len(statements))
+	}
+	for _, statement := range statements {
+		want := words(strings.Replace(statement[1], "IF NOT EXISTS", "", 1))
+		if !strings.Contains(words(read(t, "docs/backends/events.md")), want) {
+			t.Errorf("docs/backends/events.md lacks the statement %s", want)
+		}
 	}
 }
 

@@ -16,8 +16,8 @@ import (
 // promised lists the packages that other programs may import. A change of their exported names needs an upgrade step.
 var promised = []string{
 	".", "./client", "./events", "./events/jetstream", "./gateway/auth", "./ice", "./invitation", "./loadtest/generator",
-	"./messages/apipb", "./messages/apipb/apipbconnect", "./messages/clientpb", "./push", "./relay", "./store",
-	"./store/postgres", "./store/sqlite",
+	"./messages/apipb", "./messages/apipb/apipbconnect", "./messages/clientpb", "./push", "./relay",
+	"./ringfleettest", "./store", "./store/postgres", "./store/sqlite",
 }
 
 // promisedLibraries lists the other modules whose types a promised signature may have.

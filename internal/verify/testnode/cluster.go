@@ -117,7 +117,7 @@ func (c *Cluster) Launch(name string, adjust ...func(*ringfleet.Config)) *Proces
 	if c.Handler != nil {
 		handler = c.Handler(p.Node)
 	}
-	p.server = serve(c.t, handler)
+	p.server = ServeHandler(c.t, handler)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.running = append(c.running, p)

@@ -21,9 +21,10 @@ type Server struct {
 }
 
 // Serve starts a server for a node. The caller must close it.
-func Serve(t testing.TB, node *ringfleet.Node) *Server { return serve(t, node.Handler()) }
+func Serve(t testing.TB, node *ringfleet.Node) *Server { return ServeHandler(t, node.Handler()) }
 
-func serve(t testing.TB, handler http.Handler) *Server {
+// ServeHandler is [Serve] for a handler in front of a node.
+func ServeHandler(t testing.TB, handler http.Handler) *Server {
 	s := &Server{
 		t:        t,
 		http:     gateway.NewServer("", handler),
