@@ -45,6 +45,7 @@ type settings struct {
 	ticketKeysFile  string
 	limits          limitSettings
 	pages           bool
+	echo            bool
 	api             apiSettings
 	trace           traceSettings
 	nodes           int
@@ -121,6 +122,9 @@ func (s *settings) register(f *flag.FlagSet) {
 	f.BoolVar(&n.AdminOpenMetrics, "admin-open-metrics", false, "show /metrics without a token")
 	f.BoolVar(&s.pages, "pages", true,
 		"serve pages for browsers: the nodes' state at admin-address and, with auth development, phones at client-address")
+	f.BoolVar(&s.echo, "echo", false,
+		"have the user echo, who answers each call and sends each text back; only for a single node with auth "+
+			"development, where it is on unless gossip-address is set")
 	f.BoolVar(&n.InsecureAdmin, "insecure-admin", false,
 		"allow an admin-address beyond loopback without admin-tokens-file")
 	s.cluster.register(f)
@@ -205,7 +209,7 @@ func (s *settings) resolve(failed bool) error {
 		s.node.WallClock = func() time.Time { return time.Now().Add(offset) }
 	}
 	s.logger()
-	errs := []error{s.checkShutdownTimeout()}
+	errs := []error{s.checkShutdownTimeout(), s.resolveEcho(development)}
 	s.cluster.chooseGossip(development || s.nodes > 0)
 	cluster, err := s.cluster.resolve(s.node.Name)
 	s.node.Cluster = cluster

@@ -123,6 +123,7 @@ func (s *settings) serve(ctx context.Context, stdout io.Writer, reloads <-chan s
 		s.node.Collectors = append(s.node.Collectors, relay.Collector())
 	}
 	gc, limit := tuneMemory()
+	runEcho := s.prepareEcho()
 	node, err := StartNode(s.node)
 	if err != nil {
 		return s.explainAddressInUse(withSettingNames(err))
@@ -139,10 +140,12 @@ func (s *settings) serve(ctx context.Context, stdout io.Writer, reloads <-chan s
 	}
 	stopFollowing := inBackground(func(ctx context.Context) { s.followFiles(ctx, node, reloads) })
 	defer stopFollowing() // after the shutdown, because a draining node still needs its keys and certificates
+	stopEcho := inBackground(func(ctx context.Context) { runEcho(ctx, node) })
 	select {
 	case <-ctx.Done():
 	case <-node.Done():
 	}
+	stopEcho()            // before the shutdown, so that the callers get the hang-ups
 	failure := node.Err() // nil after a signal
 	log.Info("shutting down", "timeout", s.shutdownTimeout)
 	ctx, cancel := context.WithTimeout(context.Background(), s.shutdownTimeout)
@@ -169,6 +172,9 @@ func (s *settings) startLines(node *ringfleet.Node) string {
 	lines += s.api.startLine(node, s.node.API) + s.relay.startLine()
 	if s.node.DemoPage && node.ClientAddress() != nil {
 		lines += fmt.Sprintf(phonesPageLine, location(strings.Replace(scheme, "ws", "http", 1), node.ClientAddress()))
+	}
+	if s.echo {
+		lines += echoLine
 	}
 	return lines
 }

@@ -17,7 +17,7 @@ var topics = []struct{ title, patterns string }{
 	{"Certificates and proxies", "acme-* client-tls-* trusted-proxies proxy-header"},
 	{"Tokens of users", "token-*"},
 	{"Calls", "device-policy no-response expire accept-window grace call-grace no-media-timeout linger peer-messages " +
-		"presence-activity ticket-keys-file may-invite-*"},
+		"presence-activity echo ticket-keys-file may-invite-*"},
 	{"Push notifications", "push-* links-*"},
 	{"Media", "ice-* relay-* turn-* livekit-*"},
 	{"The API, the history and events", "api-* history-* deployment-* spool-dir webhook* nats-* events-*"},
