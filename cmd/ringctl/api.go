@@ -89,7 +89,9 @@ func commandName(args []string) string {
 }
 
 // booleanFlags are the flags without a value, of all commands.
-var booleanFlags = []string{"json", "help", "h", "version", "open", "important", "video", "missed", "any-device"}
+var booleanFlags = []string{
+	"json", "help", "h", "version", "open", "important", "video", "missed", "any-device", "answer",
+}
 
 // parseAPI reads flags and arguments, which may stand in any order.
 func parseAPI(args []string) (*apiOptions, []string, error) {

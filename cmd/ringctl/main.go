@@ -1,7 +1,7 @@
-// Command ringctl is a phone for a terminal: it logs in as a user, calls, accepts, refuses and cancels, and prints the
-// state changes of both sides. `ringctl demo` rings from one user to another against a running node and prints the
-// handshake of both sides. Its other commands call the API for back ends and operators (docs/backends/api.md): they
-// look up, send and cancel on behalf of users, end sessions, and drain nodes.
+// Command ringctl is a phone for a terminal: it logs in as a user, dials, answers, sends texts and hangs up, by hand or
+// by itself. `ringctl demo` rings from one user to another against a running node and prints the handshake of both
+// sides. Its other commands call the API for back ends and operators (docs/backends/api.md): they look up, send and
+// cancel on behalf of users, end sessions, and drain nodes.
 package main
 
 import (
@@ -28,7 +28,7 @@ const usage = `ringctl: a phone for a terminal, and the API on the command line.
   ringctl demo               ring from one user to another: an accepted, a refused,
                              a canceled and an expired call, and one to a team, with
                              the handshake of all sides
-  ringctl phone --user ID    log in as a user; type "help" there
+  ringctl phone --user ID    make calls with texts as a user; type "help" there
 
 Flags of both, before or after the command:
   --target URL    the node, default ws://127.0.0.1:8080; may be given several times
@@ -38,6 +38,12 @@ Flags of phone:
   --device ID     the id of this device; default: a new one
   --token FILE    file with the token to log in with; "-" reads it from the
                   variable RINGCTL_TOKEN. demo needs a node in development mode
+  --answer        accept each call, until the phone is interrupted
+  --call USER     call a user, and exit at the end of that call. The status is 0
+                  if the call was accepted and then hung up
+  --say TEXT      send this text in each accepted call; may be given several times
+  --hang-up-after TIME
+                  hang up each call this long after its answer, such as 30s
 
 For a new server:
 
@@ -127,6 +133,7 @@ type options struct {
 	user    string
 	device  string
 	token   string
+	habits  habits
 	signer  signer
 	origin  string
 	admin   string
@@ -204,6 +211,9 @@ func parse(args []string) (string, *options, error) {
 	} else {
 		f.StringVar(&o.device, "device", "", "")
 		f.StringVar(&o.token, "token", "", "")
+	}
+	if commandName(args) == "phone" {
+		o.habits.register(f)
 	}
 	if commandName(args) == "check" {
 		f.StringVar(&o.token, "token", "", "")

@@ -106,6 +106,9 @@ func TestWrongArguments(t *testing.T) {
 		"--loud demo":                "loud",
 		"phone":                      "phone needs --user",
 		"phone --user":               "user",
+		"phone --call böb":           "want a user id",
+		"phone --hang-up-after 0s":   "want a time of more than 0",
+		"demo --answer":              "answer",
 		"demo --target ws://x extra": `unexpected argument "extra"`,
 	} {
 		var out, errs bytes.Buffer
@@ -241,7 +244,7 @@ func TestPhones(t *testing.T) {
 	alice.expect("call USER [CONTENT]")
 	alice.types("dance")
 	alice.expect(`unknown command "dance"`)
-	for _, line := range []string{"accept", "cancel", "refuse 7"} {
+	for _, line := range []string{"accept", "cancel", "refuse 7", "hang-up", "say hello"} {
 		alice.types(line)
 		alice.expect("type list")
 	}
@@ -255,56 +258,61 @@ func TestPhones(t *testing.T) {
 	alice.expect("carol is offline")
 
 	alice.types("call carol")
-	alice.expect("invitation 1: carol is offline")
+	alice.expect("call 1: carol is offline")
 	carol := startPhone(t, ctx, "--target", url, "--user", "carol")
-	alice.expect("invitation 1: a device of carol has connected")
+	alice.expect("[RECEIVED_BY_REMOTE]")
 	alice.types("cancel")
-	alice.expect("[CANCELED CALLER_CANCELED]")
+	alice.expect("call 1: not accepted: canceled CALLER_CANCELED")
 	carol.types("quit")
 	carol.wantExit(exitOK)
 
 	alice.types("call bob shall we eat?")
-	bob.expect(`invitation 1: alice calls: "shall we eat?"`)
-	alice.expect("[RECEIVED_BY_REMOTE]")
+	bob.expect(`call 1: alice calls: "shall we eat?"`)
 	bob.types("accept 1 with pleasure")
-	bob.expect("[ACCEPTED]")
-	alice.expect("[ACCEPTED_BY_REMOTE]")
+	bob.expect("call 1: accepted")
+	alice.expect(`call 2: accepted; talking to bob, with "with pleasure"`)
 	alice.types("cancel 2")
-	alice.expect("ALREADY_END")
+	alice.expect("no call 2 waits for an answer")
+	alice.types("say at noon")
+	bob.expect(`call 1: alice says "at noon"`)
+	bob.types("say fine")
+	bob.types("hang-up see you")
+	alice.expect(`call 2: bob says "fine"`)
+	alice.expect(`HUNG_UP by peer, with "see you"`)
+	bob.expect("HUNG_UP by self")
 
 	alice.types("call bob")
-	bob.expect("invitation 2: alice calls")
+	bob.expect("call 2: alice calls")
 	bob.types("refuse busy")
-	alice.expect("[REFUSED_BY_REMOTE]")
+	alice.expect(`call 3: not accepted: refused, with "busy"`)
 
 	bob.types("call alice")
-	alice.expect("invitation 4: bob calls")
+	alice.expect("call 4: bob calls")
 	bob.types("cancel")
-	alice.expect("[CANCELED CALLER_CANCELED]")
+	alice.expect("call 4: not accepted: canceled CALLER_CANCELED")
 	alice.types("list")
-	alice.expect("2  to bob: ACCEPTED_BY_REMOTE")
-	alice.expect("3  to bob: REFUSED_BY_REMOTE")
-	alice.expect("4  from bob: CANCELED CALLER_CANCELED")
+	alice.expect("2  to bob: ended")
+	alice.expect("4  from bob: ended")
 
 	carol = startPhone(t, ctx, "--target", url, "--user", "carol")
 	alice.types("team")
 	alice.expect("call whom?")
+	alice.types("team bob carol")
+	carol.expect("call 1: alice calls")
+	alice.types("list")
+	alice.expect("5  to a team: ")
+	alice.types("cancel")
+	alice.expect("call 5: not accepted")
 	alice.types("team bob carol -- a leak")
 	bob.expect(`alice calls: "a leak"`)
-	carol.expect(`invitation 1: alice calls: "a leak"`)
+	carol.expect(`call 2: alice calls: "a leak"`)
 	carol.types("accept")
-	alice.expect("invitation 5: carol has the call")
-	bob.expect("[CANCELED ANSWERED_ELSEWHERE]")
-	alice.types("list")
-	alice.expect("5  to a team: ACCEPTED_BY_REMOTE")
-	alice.expect("bob: CANCELED ANSWERED_ELSEWHERE")
-	alice.types("team bob carol")
-	carol.expect("invitation 2: alice calls")
-	alice.types("cancel")
-	alice.expect("invitation 6: nobody has answered")
+	alice.expect("call 6: accepted; talking to carol")
+	bob.expect("not accepted: canceled ANSWERED_ELSEWHERE")
 
 	alice.types("quit")
 	alice.wantExit(exitOK)
+	carol.expect("HUNG_UP by peer")
 	if err := bob.in.Close(); err != nil { // the end of the input is like quit
 		t.Fatal(err)
 	}
