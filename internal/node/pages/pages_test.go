@@ -19,7 +19,7 @@ func get(t *testing.T, h http.Handler, url string) *http.Response {
 
 // TestPagesAreComplete: every file that a page refers to exists, and has the security headers.
 func TestPagesAreComplete(t *testing.T) {
-	references := regexp.MustCompile(`<[^<>]*(?:src|href)="([^"]*)"`)
+	references := regexp.MustCompile(`<[^<>]*(?:src|href)="([^"#][^"]*)"`)
 	for name, h := range map[string]http.Handler{"operator": Operator(), "phones": Phones()} {
 		index := get(t, h, "/")
 		page, err := fs.ReadFile(files, name+"/index.html")

@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import type { Browser, Locator, Page } from "playwright-core";
+import type { RingfleetCallElement } from "../src/ui.js";
 import { inFirefox, launchBrowser } from "./browsers.js";
 import { freePort, TestNode } from "./node.js";
 import { until } from "./phone.js";
@@ -235,6 +236,100 @@ describe("pages", { concurrency: inFirefox ? 1 : 2, timeout: 600_000 }, () => {
     const nobody = await open(`http://127.0.0.1:${node.port}/#${"x".repeat(256)}`, problems);
     await nobody.getByText("No phone: ").waitFor();
     assert.deepEqual(problems, []);
+  });
+
+  test("echo answers without media, and with media while a page has its phone", async (t) => {
+    const api = `127.0.0.1:${await freePort()}`;
+    const node = await TestNode.start(...patient, "--echo", "--api-address", api);
+    t.after(() => node.kill());
+    const problems: string[] = [];
+    const alice = phone(await open(`http://127.0.0.1:${node.port}/#alice`, problems), "alice");
+    const screen = alice.locator("ringfleet-call");
+    /** Sends a text in alice's call, and waits until it comes back. */
+    const echoes = () =>
+      screen.evaluate(
+        ({ call }: RingfleetCallElement) =>
+          new Promise<void>((resolve) => {
+            call!.on("message", (text) => text === "hello" && resolve());
+            void call!.send("hello");
+          }),
+      );
+    const isBuiltInOnline = async () => {
+      const query = new URLSearchParams({ encoding: "json", message: '{"user":"echo"}' });
+      const response = await fetch(`http://${api}/ringfleet.api.v1.UserService/GetUser?${query.toString()}`);
+      const { user } = (await response.json()) as { user: { devices?: { device: string; connected?: true }[] } };
+      return !!user.devices?.some(({ device, connected }) => device === "built-in" && connected);
+    };
+
+    await click(alice, "Call echo");
+    await until(() => screen.evaluate(({ call }: RingfleetCallElement) => call?.members[0]?.microphone === "missing"));
+    await echoes();
+    assert.match((await screen.getAttribute("state"))!, /^(connecting|no-media)$/);
+
+    const tab = await open(`http://127.0.0.1:${node.port}/#echo`, problems);
+    await shows(alice, "echo hung up");
+    await until(async () => !(await isBuiltInOnline()));
+    await click(alice, "Close");
+    await click(alice, "Call echo");
+    for (const side of [alice, phone(tab, "echo")]) await plays(side);
+    await echoes();
+    await hangUp(alice, phone(tab, "echo"));
+    await tab.context().close();
+    await until(isBuiltInOnline);
+    assert.deepEqual(problems, []);
+    await alice.page().context().close();
+  });
+
+  test("the phones say what is true now, and a click acts on what the user has seen", async (t) => {
+    const node = await TestNode.start(...patient, "--device-policy", "single");
+    t.after(() => node.kill());
+    const problems: string[] = [];
+    const page = await open(`http://127.0.0.1:${node.port}/`, problems);
+    const [alice, bob, carol] = [phone(page, "alice"), phone(page, "bob"), phone(page, "carol")];
+    const presence = (name: string) => alice.locator(`[data-contact=${name}]`);
+
+    // The contacts follow while the user types, and a space in the address is no part of a name.
+    await alice.getByRole("textbox").fill("lunch?");
+    const dave = await open(`http://127.0.0.1:${node.port}/#dave%20`, problems);
+    await shows(presence("dave"), "online");
+    await dave.context().close();
+    const network = alice.getByRole("switch", { name: "Network" });
+    await network.uncheck();
+    await shows(presence("bob"), "…");
+    await network.check();
+    await shows(presence("bob"), "online");
+
+    await click(alice, "Call bob");
+    await click(bob, "Accept");
+    assert.ok(await page.locator("#cross").isDisabled(), "a second call would put this call on hold");
+    await click(alice, "Hang up");
+    await shows(alice, "You hung up");
+    // The second click of a double click lands on the contact that has appeared below the button.
+    const calls = alice.evaluate(
+      (root) =>
+        new Promise<number>((resolve) => {
+          const screen = root.querySelector("ringfleet-call")!;
+          screen.addEventListener("statechange", () => {
+            root.querySelector("[data-contact=carol]")!.dispatchEvent(new MouseEvent("click", { detail: 1 }));
+            resolve(screen.client!.calls.length);
+          });
+          root.classList.add("watched");
+        }),
+    );
+    await page.locator(".watched").waitFor();
+    await click(alice, "Close");
+    assert.equal(await calls, 0);
+
+    const quiet = carol.getByRole("switch", { name: "Do not disturb" });
+    await quiet.check();
+    const other = await open(`http://127.0.0.1:${node.port}/#carol`, problems);
+    await shows(carol, "carol is on another page now.");
+    assert.equal(await quiet.isChecked(), false, "do-not-disturb has ended with the session");
+
+    const nobody = await open(`http://127.0.0.1:${node.port}/#böb`, problems);
+    await nobody.getByText("No phone: ").waitFor();
+    assert.deepEqual(problems, []);
+    for (const each of [page, other, nobody]) await each.context().close();
   });
 
   test("operators see a store that fails", async (t) => {

@@ -60,7 +60,13 @@ const generators = {
     const tone = new OscillatorNode(audio, { frequency: 260 + hue });
     tone.connect(new GainNode(audio, { gain: 0.05 })).connect(output);
     tone.start();
-    return onStop(output.stream, () => audio.close());
+    // A browser suspends the sound of a page until its first click. A phone that answers by itself has had none.
+    const resume = () => audio.resume();
+    if (!navigator.userActivation?.hasBeenActive) addEventListener("click", resume, { once: true });
+    return onStop(output.stream, () => {
+      removeEventListener("click", resume);
+      audio.close();
+    });
   },
 };
 

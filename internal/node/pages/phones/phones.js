@@ -1,9 +1,11 @@
 // Phones that call each other, using the client of sdk/js/ as an app would. All text from users and from the node is
 // inserted into the page as plain text.
-import { hueOf, newDevices } from "./media.js";
+import { everybody, newContacts, people, regulars } from "./contacts.js";
+import { button, element, face, line } from "./dom.js";
+import { answerEachCall, echoUser } from "./echo.js";
+import { newDevices } from "./media.js";
 import { Client, isSignal } from "./ringfleet.js";
 
-const people = ["alice", "bob", "carol", "dave", "erin", "frank", "grace", "heidi"];
 const ringTime = 20000; // calls ring for only 20 s here, so that a visitor can watch one expire
 const endTime = 6000; // how long a phone shows how a call ended
 const logged = 300;
@@ -12,29 +14,14 @@ const quietTime = 3600000; // how long do-not-disturb lasts
 // If the URL has a user name after the #, the page shows only that user's phone. With #dave&name=Dave+Smith the
 // other phones show that name.
 const wishes = new URLSearchParams(`user=${location.hash.slice(1)}`);
-const alone = wishes.get("user");
-const users = alone ? [alone] : people.slice(0, 3);
+const alone = wishes.get("user").trim();
+const users = alone ? [alone] : regulars;
 const loopback = ["localhost", "127.0.0.1", "[::1]"].includes(location.hostname);
 const sides = ["left", "right", "far"]; // the side of the node on which the log shows each phone's frames
 
 const id = (name) => document.getElementById(name);
 
-// element returns a new element with texts and elements in it.
-function element(name, properties, ...children) {
-  const e = Object.assign(document.createElement(name), properties);
-  e.append(...children);
-  return e;
-}
-
-const button = (text, className, onclick) => element("button", { type: "button", className, onclick }, text);
-const line = (text, className = "") => element("p", { className }, text);
 const nameOf = (call) => call.peerName || call.peer;
-
-function face(user) {
-  const f = element("span", { className: "face", ariaHidden: "true" }, user.slice(0, 1));
-  f.style.setProperty("--hue", hueOf(user));
-  return f;
-}
 
 // cable simulates a network cable. When it is unplugged, its connections break and new connections fail until it is
 // plugged in again.
@@ -161,7 +148,8 @@ function logNote(side, text, className = "") {
 
 const clock = (ms) => `${Math.floor(ms / 60000)}:${String(Math.floor(ms / 1000) % 60).padStart(2, "0")}`;
 
-function newPhone(user, side) {
+// newPhone returns the phone of a user. It calls `changed` when its state may have changed.
+function newPhone(user, side, changed) {
   const network = cable();
   const missed = []; // who called while the user was busy or had do-not-disturb on
   const client = new Client(location.origin, {
@@ -186,28 +174,39 @@ function newPhone(user, side) {
   const view = part(".view");
   part(".user").textContent = user;
   part(".network").addEventListener("change", (event) => network.set(event.target.checked));
-  part(".busy").addEventListener("change", ({ target: { checked } }) => {
-    client.setBusy(checked ? quietTime : 0, "Do not disturb");
-    logNote(side, `${user}: ${checked ? "do not disturb" : "takes calls again"}`);
+  let quietTimer;
+  const setQuiet = (on) => {
+    part(".busy").checked = on;
+    client.setBusy(on ? quietTime : 0, "Do not disturb");
+    logNote(side, `${user}: ${on ? "do not disturb" : "takes calls again"}`);
+    clearTimeout(quietTimer);
+    if (on) quietTimer = setTimeout(setQuiet, quietTime, false);
+  };
+  part(".busy").addEventListener("change", (event) => {
+    setQuiet(event.target.checked);
     missed.length = 0;
     show();
   });
 
-  // Only the first phone of a page uses the camera, so that the two sides of a call look different.
+  // Only the first phone of a page uses the camera, so that the two sides of a call look different. The phone of
+  // echo never does, because it answers without asking.
+  const hasCamera = user === users[0] && user !== echoUser;
   const screen = part("ringfleet-call");
-  Object.assign(screen, { client, endedMs: endTime, mediaDevices: newDevices(user, user === users[0]) });
+  Object.assign(screen, { client, endedMs: endTime, mediaDevices: newDevices(user, hasCamera) });
   const setSound = (on) => screen.toggleAttribute("muted", !(part(".sound").checked = on));
   part(".sound").addEventListener("change", (event) => setSound(event.target.checked));
   setSound(!!alone && !loopback); // phones on one machine would hear their own echo
 
-  let message = ""; // the content of the next call
+  if (user === echoUser) answerEachCall(client);
+
   let online = new Map();
   let problem = "";
 
-  const ring = (...callees) => {
-    const options = { content: message, video: true, expireMs: ringTime, noResponseMs: ringTime };
+  const ring = (callees, content = "") => {
+    const options = { content, video: true, expireMs: ringTime, noResponseMs: ringTime };
     follow(screen.dial(callees.length > 1 ? callees : callees[0], options));
   };
+  const contacts = newContacts(user, ring);
 
   const followed = new WeakSet();
   const follow = async (call) => {
@@ -221,43 +220,29 @@ function newPhone(user, side) {
     if (call.outcome.outcome === "accepted") logNote(side, `${user}: talked ${clock(call.end.talkMs)}`);
   };
 
-  const contacts = () => {
-    const known = people.filter((name, i) => name !== user && (i < 3 || online.get(name)));
-    const text = element("input", { type: "text", placeholder: "Message", maxLength: 100, value: message });
-    text.setAttribute("aria-label", "A message with the call");
-    text.addEventListener("input", () => (message = text.value));
-    const list = known.map((name) => {
-      const state = !online.has(name) ? "…" : online.get(name) ? "online" : "offline";
-      const label = element("span", {}, `Call ${name}`, element("small", {}, state));
-      const call = button("", state, () => ring(name));
-      call.dataset.contact = name;
-      call.append(face(name), label);
-      return element("li", {}, call);
-    });
-    const all = element("span", {}, known.length === 2 ? "Call both" : `Call all ${known.length}`, element("small", {}, "first answer counts"));
-    const callAll = button("", "team", () => ring(...known));
-    callAll.append(all);
-    list.push(element("li", {}, callAll));
-    const turnedAway = missed.length ? line(`called meanwhile: ${missed.join(", ")}`, "dim") : "";
-    return [text, element("ul", { className: "contacts" }, ...list), turnedAway];
-  };
-
   const loginView = () => [
     face(user), line("Logged out", "big"), line(problem, "dim"),
     element("span", { className: "space" }),
     element("div", { className: "actions" }, button("Log in", "", login)),
   ];
 
-  // show draws the phone behind its call screen. It leaves a field unchanged that somebody is typing into.
+  let shown; // what the user sees: "call", "contacts", or "login" with its problem
+
+  // show draws the phone behind its call screen.
   const show = () => {
     part(".connection").textContent = client.connection;
     part(".connection").className = `connection ${client.connection}`;
-    if (screen.call) return;
+    contacts.update(client.connection === "connected" ? online : new Map(), missed);
+    changed();
     const loggedIn = client.connection !== "disconnected";
-    const focused = view.contains(document.activeElement) ? document.activeElement : undefined;
-    if (loggedIn && focused?.type === "text") return;
-    view.replaceChildren(...(loggedIn ? contacts() : loginView()));
-    if (focused) (part(".actions button") ?? part(`[data-contact="${focused.dataset.contact}"]`) ?? view).focus();
+    const before = shown;
+    shown = screen.call ? "call" : loggedIn ? "contacts" : `login ${problem}`;
+    if (shown === before || shown === "call") return;
+    const hadFocus = view.contains(document.activeElement);
+    if (!loggedIn) view.replaceChildren(...loginView());
+    else if (!view.contains(contacts.elements[0])) view.replaceChildren(...contacts.elements);
+    contacts.settle();
+    if (hadFocus && !view.contains(document.activeElement)) (part(".actions button") ?? view).focus();
   };
 
   const login = () => {
@@ -272,21 +257,21 @@ function newPhone(user, side) {
   client.on("change", show);
   screen.addEventListener("statechange", show);
   client.on("connection", (state, error) => {
+    if (state === "disconnected" && part(".busy").checked) setQuiet(false); // it ends with the session
     if (state === "disconnected" && error) problem = error.code === "REMOTE_LOGIN" ? `${user} is on another page now.` : error.message;
+    show();
   });
 
   login();
   return {
     element: phone,
     ring,
+    isFree: () => client.connection === "connected" && client.calls.length === 0,
     // look asks who is online, for the contacts.
     async look() {
-      if (client.connection !== "connected") return undefined;
-      const found = await client.online(...people).catch(() => undefined);
-      if (found && people.some((name) => found.get(name) !== online.get(name))) {
-        online = found;
-        show();
-      }
+      const found = client.connection === "connected" ? await client.online(...everybody).catch(() => undefined) : undefined;
+      online = found ?? new Map();
+      show();
       return found;
     },
   };
@@ -295,14 +280,23 @@ function newPhone(user, side) {
 // Page
 
 const phones = [];
+
+// A call between alice and bob would put their other calls on hold.
+const showCross = () => (id("cross").disabled = !phones[0]?.isFree() || !phones[1]?.isFree());
+
 id("lanes").append(...[users[0], "node", ...users.slice(1)].map((name) => element("span", {}, name)));
 id("cross").hidden = alone;
 if (alone) {
   document.body.className = "single";
   id("intro").textContent = `The phone of ${alone}. Call somebody on another page, or let them call you.`;
 }
+if (alone === echoUser) {
+  id("intro").textContent = "The phone of echo. It answers each call with a generated picture and tone, and sends each text back.";
+  id("silent").hidden = navigator.userActivation?.hasBeenActive ?? false;
+  addEventListener("click", () => (id("silent").hidden = true));
+}
 try {
-  phones.push(...users.map((user, i) => newPhone(user, sides[i])));
+  phones.push(...users.map((user, i) => newPhone(user, sides[i], showCross)));
   id("phones").append(...phones.map((phone) => phone.element));
 } catch (error) {
   id("intro").textContent = `No phone: ${error.message}`; // the name is not a valid user id
@@ -311,7 +305,7 @@ try {
 
 // invite shows the URL of another phone, for a user who is not online.
 function invite(online) {
-  const next = people.slice(3).find((name) => name !== alone && !online?.get(name)) ?? "ivan";
+  const next = people.slice(regulars.length).find((name) => name !== alone && !online?.get(name)) ?? "ivan";
   id("next").textContent = next;
   id("link").href = `${location.origin}/${location.search}#${next}`;
   id("link").textContent = id("link").href;
@@ -324,16 +318,21 @@ async function look() {
 }
 
 id("cross").addEventListener("click", () => {
-  phones[0].ring("bob");
-  phones[1].ring("alice");
+  phones[0].ring(["bob"]);
+  phones[1].ring(["alice"]);
 });
 id("clear").addEventListener("click", () => id("log").replaceChildren());
 id("copy").addEventListener("click", async () => {
-  await navigator.clipboard.writeText(id("link").href);
-  id("copy").textContent = "Copied";
+  try {
+    await navigator.clipboard.writeText(id("link").href);
+    id("copy").textContent = "Copied";
+  } catch {
+    id("copy").textContent = "Not copied";
+  }
   setTimeout(() => (id("copy").textContent = "Copy"), 2000);
 });
 addEventListener("hashchange", () => location.reload());
 invite();
+addEventListener("visibilitychange", look);
 setTimeout(look, 500);
 setInterval(look, 2500);
