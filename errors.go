@@ -17,7 +17,8 @@ var (
 	// ErrCutOff means that the node sees less than half of its cluster. It serves again when it sees more, or after
 	// [Node.AcceptMembers].
 	ErrCutOff = peers.ErrCutOff
-	// ErrDrained means that the node was drained. Restart it to serve again.
+	// ErrDrained means that the node was drained. Restart it to serve again. The reason of a node whose drain is not
+	// complete also matches it with [errors.Is], but has another text.
 	ErrDrained = node.ErrDrained
 )
 

@@ -23,6 +23,8 @@ type Status struct {
 	Sinks       []SinkStatus     `json:"sinks"`
 	// Warnings are sentences about a store that fails and about events that wait. Their wording may change.
 	Warnings []string `json:"warnings"`
+	// UptimeSeconds is how long the node has run. Its counts begin at its start.
+	UptimeSeconds float64 `json:"uptime_seconds"`
 }
 
 // StoreStatus is the result of the node's last check of its store. It is zero until the first check has ended. A full
@@ -45,11 +47,13 @@ type SinkStatus struct {
 	BacklogSeconds float64 `json:"backlog_seconds"`
 }
 
-// CallStatus counts the calls in progress on a node. A call has a caller's side and a callee's side, each on one node.
-// A side that only uses invitations is not counted.
+// CallStatus counts the calls in progress on a node. A call has one caller, and each other member counts as a callee.
+// A user who only uses invitations is not counted.
 type CallStatus struct {
 	Callers int `json:"callers"`
 	Callees int `json:"callees"`
+	Share   int `json:"share"`   // the sum over all nodes is the number of calls in the cluster
+	Present int `json:"present"` // calls with at least one user on this node
 }
 
 // RecentStatus has statistics of the invitations on a node in the last ten minutes.
@@ -91,8 +95,17 @@ type ClusterStatus struct {
 	Members []MemberStatus `json:"members"` // ascending by name
 	// GossipKeys are short names for the gossip keys. The key that encrypts comes first. The list is empty if gossip is
 	// not encrypted.
-	GossipKeys []string    `json:"gossip_keys,omitempty"`
-	Shards     ShardStatus `json:"shards"`
+	GossipKeys []string     `json:"gossip_keys,omitempty"`
+	Shards     ShardStatus  `json:"shards"`
+	Gone       []GoneStatus `json:"gone"` // the oldest first
+}
+
+// GoneStatus is a member that has left in the last ten minutes. It stays in the list if it starts again, because its
+// counts are lost.
+type GoneStatus struct {
+	Name    string  `json:"name"`
+	Seconds float64 `json:"seconds"` // since it left
+	Stopped bool    `json:"stopped"` // it had announced a drain or a shutdown; otherwise it was lost
 }
 
 // MemberStatus is a member in a node's view.
@@ -120,13 +133,13 @@ func (n *Node) Status() Status { return statusOf(n.config.Name, n.node.State()) 
 func statusOf(name string, state node.State) Status {
 	s := Status{
 		Node: name, Ready: state.Ready == nil, Sessions: state.Homes, Devices: state.Devices,
-		Invitations: state.Invitations, Calls: CallStatus{Callers: state.Callers, Callees: state.Callees},
+		Invitations: state.Invitations, Reason: state.Reason(), UptimeSeconds: state.Uptime.Seconds(),
+		Calls: CallStatus{
+			Callers: state.Callers, Callees: state.Callees, Share: state.CallShare, Present: state.CallsPresent,
+		},
 		Recent: RecentStatus{Periods: []PeriodStatus{}, Failures: []FailureStatus{}, Faults: []FailureStatus{}},
 		Queues: QueueStatus{Actors: state.QueuedActors, ClientBytes: state.ClientBytes},
 		Sinks:  []SinkStatus{}, Warnings: state.Warnings(),
-	}
-	if state.Ready != nil {
-		s.Reason = state.Ready.Error()
 	}
 	for _, p := range state.Periods {
 		s.Recent.Periods = append(s.Recent.Periods, PeriodStatus(p))
@@ -152,6 +165,11 @@ func statusOf(name string, state node.State) Status {
 		}
 		s.Cluster = clusterStatus(*state.Cluster)
 		s.Cluster.GossipKeys = state.GossipKeys
+		for _, gone := range state.Gone {
+			s.Cluster.Gone = append(s.Cluster.Gone, GoneStatus{
+				Name: gone.Name, Seconds: gone.Ago.Seconds(), Stopped: gone.Stopped,
+			})
+		}
 	}
 	return s
 }
@@ -159,7 +177,7 @@ func statusOf(name string, state node.State) Status {
 func clusterStatus(state observe.ClusterState) *ClusterStatus {
 	s := &ClusterStatus{
 		Name: state.Cluster, Epoch: state.View.Epoch, Members: make([]MemberStatus, 0, len(state.View.Members)),
-		Shards: ShardStatus{Held: state.Owned[state.Node]},
+		Shards: ShardStatus{Held: state.Owned[state.Node]}, Gone: []GoneStatus{},
 	}
 	for _, m := range state.View.Members {
 		s.Members = append(s.Members, MemberStatus{

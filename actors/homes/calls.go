@@ -78,18 +78,26 @@ type calls struct {
 }
 
 // talking counts the legs of a node that are in an answered call.
-type talking struct{ callers, callees atomic.Int64 }
+type talking struct{ callers, callees, share, present atomic.Int64 }
 
 func (t *talking) change(before, now call.Counts) {
 	if before != now {
 		t.callers.Add(int64(now.Callers - before.Callers))
 		t.callees.Add(int64(now.Callees - before.Callees))
+		t.share.Add(int64(now.Share - before.Share))
+		t.present.Add(int64(now.Present - before.Present))
 	}
 }
 
 // Talking returns how many calls in progress have their caller on this node, and how many have their callee here. O(1).
 func (h *Host) Talking() (callers, callees int) {
 	return int(h.talking.callers.Load()), int(h.talking.callees.Load())
+}
+
+// CallCounts returns this node's share of the cluster's calls in progress, and how many calls have a user on this node.
+// Each call is in the share of one node. O(1).
+func (h *Host) CallCounts() (share, present int) {
+	return int(h.talking.share.Load()), int(h.talking.present.Load())
 }
 
 // TicketKeys returns the current keys in [CallOptions.Config].

@@ -417,7 +417,7 @@ func (c *apiClient) runCommand(ctx context.Context, words []string) error {
 	default:
 		r, err := c.nodes.DrainNode(ctx, connect.NewRequest(&apipb.DrainNodeRequest{Node: words[1]}))
 		return show(c, r, err, func(*apipb.DrainNodeResponse) {
-			fmt.Fprintf(c.out, "%s is draining; it logs \"drain complete\" when its last device has left\n", words[1])
+			fmt.Fprintf(c.out, "%s takes no new devices; stop it when \"ringctl cluster\" shows it as drained\n", words[1])
 		})
 	}
 }
@@ -604,7 +604,7 @@ func (c *apiClient) watch(ctx context.Context) error {
 			}
 			continue
 		}
-		c.cluster(stream.Msg().GetCluster())
+		c.cluster(stream.Msg().GetCluster(), nil)
 		fmt.Fprintln(c.out)
 	}
 	return stream.Err()

@@ -87,8 +87,8 @@ Over the API of a node, for the whole cluster:
                                --tag TAG in place of ID, the user's calls with that tag
   ringctl limit USER ID TIME   end a call TIME after its answer, such as 30m; 0: never
   ringctl end USER [DEVICE]    log a user out, on all devices or on one
-  ringctl cluster              the nodes; for an operator also a store that fails,
-                               and events that wait
+  ringctl cluster              the nodes; for an operator also lost nodes, a store
+                               that fails, and events that wait
   ringctl watch                the nodes, printed again after each change
   ringctl drain NODE           move a node's devices and shards to other nodes
   ringctl accept-members       tell one node, at its --admin URL, that the members it

@@ -167,16 +167,21 @@ func (c *apiClient) list(title string, of []*apipb.UserInvitation) {
 	c.table(lines...)
 }
 
-func (c *apiClient) cluster(v *apipb.Cluster) {
+// cluster prints the members. nodes has their own answers, in the same order. If nodes is nil, the table has the
+// lifecycles of the gossip.
+func (c *apiClient) cluster(v *apipb.Cluster, nodes []*apipb.Node) {
 	title := "single node " + v.GetNode()
 	if v.GetName() != "" {
 		title = fmt.Sprintf("cluster %s as %s sees it, epoch %d", v.GetName(), v.GetNode(), v.GetEpoch())
 	}
 	fmt.Fprintf(c.out, "%s\n\n", title)
 	lines := []string{"NODE\tLIFECYCLE\tSHARDS\tCLIENTS\tPEERS\tBUILD"}
-	for _, m := range v.GetMembers() {
-		lines = append(lines, fmt.Sprintf("%s\t%s\t%d\t%s\t%s\t%s", m.GetName(),
-			strings.ToLower(strings.TrimPrefix(m.GetLifecycle().String(), "LIFECYCLE_")), m.GetShards(), m.GetClientAddress(),
+	for i, m := range v.GetMembers() {
+		state := strings.ToLower(strings.TrimPrefix(m.GetLifecycle().String(), "LIFECYCLE_"))
+		if nodes != nil {
+			state = stateOfMember(m, nodes[i])
+		}
+		lines = append(lines, fmt.Sprintf("%s\t%s\t%d\t%s\t%s\t%s", m.GetName(), state, m.GetShards(), m.GetClientAddress(),
 			m.GetPeerAddress(), m.GetBuild()))
 	}
 	if slices.ContainsFunc(v.GetMembers(), func(m *apipb.Member) bool { return m.GetZone() != "" }) {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"connectrpc.com/connect"
@@ -16,6 +17,7 @@ import (
 
 // why explains the latest calls to a user, or one call. when is for setPeriod.
 func (c *apiClient) why(ctx context.Context, about, when string) error {
+	when = strings.TrimSpace(when)
 	found, err := explain.About(about, func(r *apipb.ExplainRequest) (*apipb.ExplainResponse, error) {
 		if err := setPeriod(r, when); err != nil {
 			return nil, err

@@ -105,7 +105,7 @@ func TestBackEndFindsACallAndHangsItUp(t *testing.T) {
 			}
 		}
 		callers := metricOfAll(t, nodes, `ringfleet_calls{side="caller"}`)
-		if status := nodes[1].Status().Calls; callers != 1 || status != (ringfleet.CallStatus{Callees: 1}) {
+		if status := nodes[1].Status().Calls; callers != 1 || status != (ringfleet.CallStatus{Callees: 1, Present: 1}) {
 			t.Errorf("the metrics count %v callers, and bob's node has %+v", callers, status)
 		}
 

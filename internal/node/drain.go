@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"time"
 
 	"connectrpc.com/connect"
@@ -19,13 +20,56 @@ var ErrLastNode = errors.New("ringfleet: no other node serves, so this one canno
 // drainTimeout bounds how long a drain that the API has started may take.
 const drainTimeout = 5 * time.Minute
 
+// unfinishedDrain is the reason of a node that may still have devices. It matches [ErrDrained], because that node will
+// not serve again either, but it does not advise a restart.
+type unfinishedDrain string
+
+const (
+	errDraining        unfinishedDrain = "ringfleet: the node is draining"
+	errDrainIncomplete unfinishedDrain = "ringfleet: the node is not fully drained"
+)
+
+func (e unfinishedDrain) Error() string { return string(e) }
+
+// Is is for [errors.Is].
+func (unfinishedDrain) Is(target error) bool { return target == ErrDrained }
+
+// drains is the progress of the calls of [Node.Drain], which may overlap.
+type drains struct {
+	running          atomic.Int32
+	complete, failed atomic.Bool
+}
+
+// reason returns why a node whose drain has begun is not ready.
+func (d *drains) reason() error {
+	idle := d.running.Load() == 0
+	switch {
+	case d.complete.Load():
+		return ErrDrained
+	case idle && d.failed.Load():
+		return errDrainIncomplete
+	}
+	return errDraining
+}
+
 // Drain moves the node's shards and devices to other nodes. After that the node is not ready, and stays idle until
 // Shutdown. The error is [peers.ErrNotClustered], [ErrLastNode], [ErrStopping], or the error of ctx.
 func (n *Node) Drain(ctx context.Context) error {
 	if err := n.checkDrain(); err != nil {
 		return err
 	}
+	n.drains.running.Add(1)
+	defer n.drains.running.Add(-1)
 	n.drained.Store(true)
+	if err := n.runDrain(ctx); err != nil {
+		n.drains.failed.Store(true)
+		return err
+	}
+	n.drains.complete.Store(true)
+	return nil
+}
+
+func (n *Node) runDrain(ctx context.Context) error {
 	n.gateway.StopAccepting()
 	if err := n.peers.Drain(ctx); err != nil {
 		return err

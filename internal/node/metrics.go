@@ -87,6 +87,7 @@ func (m *metrics) register(n *Node) {
 		observe.NewActors(n.homes.Stats),
 		observe.NewCluster(n.peers.State),
 		n.gateway.Collector(),
+		n.attempts.Collector(),
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
 			Name: "ringfleet_messages_dropped_total",
 			Help: "Messages to other nodes that were not sent, for example because the queue was full. They are retried.",

@@ -106,7 +106,8 @@ type Node struct {
 	done     signal             // set when the node has failed or is stopping
 	running  context.Context    // done when the node has stopped
 	halt     context.CancelFunc // ends running
-	drained  atomic.Bool
+	drained  atomic.Bool        // a drain has begun
+	drains   drains
 	stop     sync.Once
 	stopped  error
 
@@ -116,7 +117,7 @@ type Node struct {
 // Reasons why a node is not ready. Package peers defines the other reasons.
 var (
 	ErrStopping = errors.New("ringfleet: the node is shutting down")
-	ErrDrained  = errors.New("ringfleet: the node was drained; restart it to serve again")
+	ErrDrained  = errors.New("ringfleet: the node is drained; stop it, or restart it to serve again")
 )
 
 // Start starts a node.
@@ -366,7 +367,7 @@ func (n *Node) Ready() error {
 	case n.stopping.get() != nil:
 		return ErrStopping
 	case n.drained.Load():
-		return ErrDrained
+		return n.drains.reason()
 	}
 	if err := n.peers.Ready(); err != nil {
 		return err

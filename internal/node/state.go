@@ -12,6 +12,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/node/observe"
+	"github.com/ringfleet/ringfleet/internal/node/peers"
 	"github.com/ringfleet/ringfleet/internal/outbound/delivery"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc/apierror"
@@ -29,6 +30,10 @@ type State struct {
 	Invitations  map[string]int64 // by stage
 	Callers      int              // calls in progress whose caller is on this node
 	Callees      int              // calls in progress whose callee is on this node
+	CallShare    int              // calls in progress that this node counts for the cluster
+	CallsPresent int              // calls in progress with a user on this node
+	Uptime       time.Duration
+	Gone         []peers.Gone
 	Periods      []observe.Period
 	Failures     []observe.Failure
 	Faults       []observe.Failure
@@ -50,6 +55,8 @@ func (n *Node) State() State {
 		ClientBytes: n.gateway.Buffered(), Faults: n.metrics.recent.Faults(),
 	}
 	s.Callers, s.Callees = n.homes.Talking()
+	s.CallShare, s.CallsPresent = n.homes.CallCounts()
+	s.Uptime, s.Gone = n.peers.Uptime(), n.peers.Gone()
 	for stage := range protocol.Stage(protocol.Stages) {
 		s.Invitations[stage.String()] = n.metrics.invitations.Live(stage)
 	}
@@ -64,6 +71,38 @@ func (n *Node) State() State {
 		s.Sinks = stream.Status()
 	}
 	return s
+}
+
+// Reason says why the node is not ready, or returns "". For a node that sends its devices away, it adds how many calls
+// are left.
+func (s State) Reason() string {
+	if s.Ready == nil {
+		return ""
+	}
+	_, draining := errors.AsType[unfinishedDrain](s.Ready)
+	switch {
+	case !draining && !errors.Is(s.Ready, ErrStopping):
+		return s.Ready.Error()
+	case s.CallsPresent == 1:
+		return s.Ready.Error() + ", 1 call left"
+	}
+	return fmt.Sprintf("%v, %d calls left", s.Ready, max(s.CallsPresent, 0))
+}
+
+// missingMembers returns a sentence for each member that has left and not come back. The sentences have no time,
+// because ringctl merges equal warnings of different nodes.
+func (s State) missingMembers() (warnings []string) {
+	for _, gone := range s.Gone {
+		if _, back := s.Cluster.View.Member(gone.Name); back {
+			continue
+		}
+		how := "was lost"
+		if gone.Stopped {
+			how = "has stopped"
+		}
+		warnings = append(warnings, fmt.Sprintf("The node %s %s in the last ten minutes.", gone.Name, how))
+	}
+	return warnings
 }
 
 // longQueue is the number of queued events above which a node warns. The alert RingfleetEventsWait has the same limit.
@@ -99,10 +138,7 @@ func (n *Node) getNode(context.Context, *apipb.GetNodeRequest) (*apipb.GetNodeRe
 	out := &apipb.Node{
 		Name: n.config.Name, Ready: s.Ready == nil, Sessions: uint32(s.Homes), Invitations: map[string]uint32{},
 		ShardsHeld: invitation.Shards, Callers: uint32(max(s.Callers, 0)), Callees: uint32(max(s.Callees, 0)),
-		Warnings: s.Warnings(),
-	}
-	if s.Ready != nil {
-		out.Reason = s.Ready.Error()
+		Warnings: append(s.Warnings(), s.missingMembers()...), Reason: s.Reason(),
 	}
 	for stage, live := range s.Invitations {
 		out.Invitations[stage] = uint32(max(live, 0))
@@ -153,8 +189,9 @@ func (n *Node) statusOfAll(ctx context.Context) any {
 	group.Wait()
 	return struct {
 		Node  string       `json:"node"` // the node that answers
+		Time  time.Time    `json:"time"` // by that node's clock
 		Nodes []nodeStatus `json:"nodes"`
-	}{n.config.Name, all}
+	}{n.config.Name, n.config.WallClock().UTC(), all}
 }
 
 // statusOf returns the status of a node as JSON.

@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"strings"
 	"time"
 
 	"connectrpc.com/connect"
@@ -15,6 +16,7 @@ import (
 func About(
 	text string, ask func(*apipb.ExplainRequest) (*apipb.ExplainResponse, error),
 ) (*apipb.ExplainResponse, error) {
+	text = strings.TrimSpace(text) // a pasted name often has a space or a line break
 	_, notID := invitation.ParseID(text)
 	_, notUUID := invitation.ParseUUID(text)
 	if notID != nil && notUUID != nil {

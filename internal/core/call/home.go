@@ -43,6 +43,8 @@ type Counts struct {
 	Callers, Callees int32 // answered, by the device's side
 	Busy             int32 // answered, and the user is busy
 	Accepting        int32 // not answered yet, and the user is busy
+	Share            int32 // answered, and no other leg of the cluster counts the call
+	Present          int32 // answered, and no other leg of this node counts the call
 }
 
 // Seats returns the number of answered legs.
@@ -321,6 +323,8 @@ func (h *Home) count(s *Step, l *leg, now Counts) {
 	s.legChanged = true
 	h.counts.Callers += now.Callers - l.counted.Callers
 	h.counts.Callees += now.Callees - l.counted.Callees
+	h.counts.Share += now.Share - l.counted.Share
+	h.counts.Present += now.Present - l.counted.Present
 	h.counts.Busy += now.Busy - l.counted.Busy
 	h.counts.Accepting += now.Accepting - l.counted.Accepting
 	l.counted = now

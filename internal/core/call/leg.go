@@ -280,6 +280,23 @@ func (l *leg) countsAsCaller() bool {
 	return l.may(standing.Report) && !l.anyPeer(func(p *peer) bool { return p.seatKept() && !l.before(p) })
 }
 
+// countsForCluster reports whether this leg is the one that counts its call. It differs from countsAsCaller if the
+// caller of a call of two has no leg, because it only uses invitations or because its node is lost.
+func (l *leg) countsForCluster() bool {
+	if l.group != nil {
+		return l.countsAsCaller()
+	}
+	return !l.anyPeer(func(p *peer) bool { return l.yieldsCountTo(p) && p.nodeLostAt == 0 })
+}
+
+// countsForNode reports whether this leg is the one that counts its call among the legs of its node.
+func (l *leg) countsForNode(s *Step) bool {
+	return !l.anyPeer(func(p *peer) bool { return l.yieldsCountTo(p) && p.node == s.View.Self })
+}
+
+// yieldsCountTo reports whether another user has a leg, and has been in the call for longer.
+func (l *leg) yieldsCountTo(p *peer) bool { return p.seatKept() && p.heard() && !l.before(p) }
+
 func (l *leg) counts(s *Step) (c Counts) {
 	if l.dormant(s.Now) {
 		return c
@@ -289,6 +306,12 @@ func (l *leg) counts(s *Step) (c Counts) {
 		c.Callers = 1
 	case l.stage.seated():
 		c.Callees = 1
+	}
+	if l.stage.seated() && l.countsForCluster() {
+		c.Share = 1
+	}
+	if l.stage.seated() && l.countsForNode(s) {
+		c.Present = 1
 	}
 	switch {
 	case !l.link.busy || s.reached(l.busyEndsAt(s)):

@@ -16,6 +16,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/peer/rpc"
 	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
@@ -65,6 +67,7 @@ type Config struct {
 type Log struct {
 	config  Config
 	started time.Time // on the monotonic clock
+	stopped *prometheus.CounterVec
 
 	// The rates are kept by a hash of the caller, so that they name no erased user.
 	seed               maphash.Seed
@@ -85,7 +88,7 @@ type Log struct {
 func New(config Config) *Log {
 	l := &Log{
 		config: config, started: time.Now(), seed: maphash.MakeSeed(), wake: make(chan struct{}, 1), stop: func() {},
-		byCaller: map[invitation.User][]*list.Element{}, gaps: sqlstore.Gaps{},
+		byCaller: map[invitation.User][]*list.Element{}, gaps: sqlstore.Gaps{}, stopped: newStoppedCounter(),
 	}
 	l.traceRate.Limit, l.gapRate.Limit = callerRate, callerRate
 	l.unsaved.gaps = sqlstore.Gaps{}
@@ -108,6 +111,7 @@ func leavesTrace(a *protocol.Attempt) bool {
 // Rejected records that the node has rejected a send or an add. It does not block.
 func (l *Log) Rejected(a *protocol.Attempt) {
 	if leavesTrace(a) {
+		l.stopped.WithLabelValues(causeLabel(a)).Inc()
 		l.add(l.traceOf(a))
 	}
 }

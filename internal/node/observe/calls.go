@@ -78,7 +78,8 @@ func (m *Calls) Quality(summaries ...*invitation.Quality) {
 // have their callee on it.
 func (m *Calls) Collector(talking func() (callers, callees int)) prometheus.Collector {
 	live := prometheus.NewDesc("ringfleet_calls",
-		"Calls in progress whose caller, or whose callee, is on this node. Add up one side to count calls.",
+		"Users in calls in progress on this node. Each call has one caller, and its other members are callees. "+
+			"Add up the callers to count calls.",
 		[]string{"side"}, nil)
 	return prometheus.CollectorFunc(func(ch chan<- prometheus.Metric) {
 		callers, callees := talking()

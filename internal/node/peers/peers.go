@@ -118,6 +118,8 @@ type Peers struct {
 	moves    taskQueue // calls of Config.Changed
 	pending  pendingChange
 	reunions reunions
+
+	departures []departure // the oldest first
 }
 
 // New returns the peers of a node. The other nodes do not see it before [Peers.Announce].

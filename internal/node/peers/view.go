@@ -30,6 +30,7 @@ func (p *Peers) setView(v cluster.View) {
 	p.changed.notify()
 	before := p.last
 	p.last = v
+	p.recordDepartures(before, v)
 	p.reunions.setMembers(v)
 	p.membersChanged(before, v)
 	p.updateCutOff(before)

@@ -5,11 +5,14 @@ import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
+import type { TestContext } from "node:test";
 import type { Browser, Locator, Page } from "playwright-core";
+import { isSeated } from "../src/calls/members.js";
 import type { RingfleetCallElement } from "../src/ui.js";
 import { inFirefox, launchBrowser } from "./browsers.js";
 import { freePort, TestNode } from "./node.js";
 import { until } from "./phone.js";
+import { connect, talker } from "./talker.js";
 
 const timeout = 90_000;
 const markup = "<img src=x onerror=alert(1)>";
@@ -91,6 +94,29 @@ const hangUp = async (side: Locator, other: Locator) => {
 };
 /** Whether the page's content fits its width. */
 const fits = (page: Page) => page.evaluate(() => document.documentElement.scrollWidth <= window.innerWidth);
+
+/** The figure of the operators' page that has this text. */
+const total = (page: Page, text: string) => page.locator("#totals li", { hasText: text });
+/** The row of a node on the operators' page. */
+const rowOf = (page: Page, node: string) => page.locator("#nodes tr", { hasText: node });
+
+/** The status of an idle node of an older version, which lacks the newer fields. */
+const olderStatus = { ready: true, devices: 0, invitations: {}, calls: { callers: 0, callees: 0 }, recent: {} };
+
+/** Opens the operators' page of a node, and replaces the status of the cluster with that of one node "a". */
+async function openWithStatus(t: TestContext, status: object, time?: string): Promise<Page> {
+  const node = await TestNode.start();
+  t.after(() => node.kill());
+  const problems: string[] = [];
+  const page = await open(`http://127.0.0.1:${node.admin}/`, problems);
+  t.after(() => page.context().close());
+  t.after(() => assert.deepEqual(problems, []));
+  const nodes = [{ node: "a", status: { node: "a", ...olderStatus, ...status } }];
+  await page.route("**/status/nodes", (route) => route.fulfill({ json: { node: "a", time, nodes } }));
+  await page.reload();
+  await page.locator("#cluster-state").waitFor();
+  return page;
+}
 
 // In Firefox a key press fails while another test has windows open.
 describe("pages", { concurrency: inFirefox ? 1 : 2, timeout: 600_000 }, () => {
@@ -403,12 +429,105 @@ describe("pages", { concurrency: inFirefox ? 1 : 2, timeout: 600_000 }, () => {
       if (width === 360) {
         await second.kill();
         await shows(page.locator("#state"), "1 of 2 nodes are ready");
-        await page.locator("#nodes").getByText("gone since").waitFor();
+        await page.locator("#nodes").getByText("lost at").waitFor();
       }
       await page.reload();
       await page.getByLabel("Token").waitFor(); // the page does not store it
     }
     assert.deepEqual(problems, []);
+  });
+
+  test("operators see a call of three as one call, and the end of a drain", async (t) => {
+    const api = `127.0.0.1:${await freePort()}`;
+    const nodes = await TestNode.clusterOf([["--api-address", api, ...patient], patient]);
+    for (const node of nodes) t.after(() => node.kill());
+    const login = async (user: string, node: number) => {
+      const person = await talker(nodes[node]!, user, { groups: true });
+      t.after(() => void person.client.logout());
+      return person;
+    };
+    const [alice, bob, carol] = [await login("alice", 0), await login("bob", 1), await login("carol", 1)];
+    const [call, ofBob] = await connect(alice, bob);
+    await until(() => call.canAdd);
+    void call.add("carol");
+    const ofCarol = await carol.next();
+    await ofCarol.accept();
+    await until(() => [ofBob, ofCarol].every(({ members }) => members.filter(isSeated).length === 2));
+
+    const problems: string[] = [];
+    const page = await open(`http://127.0.0.1:${nodes[0]!.admin}/`, problems);
+    t.after(() => page.context().close());
+    await shows(total(page, "calls in progress"), "1");
+    await shows(total(page, "invitations finished"), "2");
+    for (const node of ["node-0", "node-1"]) await shows(rowOf(page, node).locator("[data-label=Calls]"), "1");
+
+    const drain = await fetch(`http://${api}/ringfleet.api.v1.ClusterService/DrainNode`, {
+      method: "POST",
+      headers: { "Content-Type": "application/json" },
+      body: JSON.stringify({ node: "node-1" }),
+    });
+    assert.equal(drain.status, 200);
+    await rowOf(page, "node-1")
+      .getByText(/^drained;/)
+      .waitFor();
+    assert.deepEqual(problems, []);
+  });
+
+  test("operators see a lost node after a reload, and that figures are incomplete or old", async (t) => {
+    const nodes = await TestNode.cluster(3);
+    for (const node of nodes) t.after(() => node.kill());
+    const problems: string[] = [];
+    await nodes[2]!.kill();
+    const page = await open(`http://127.0.0.1:${nodes[0]!.admin}/`, problems);
+    t.after(() => page.context().close());
+    await rowOf(page, "node-2")
+      .getByText(/gone since|lost at/)
+      .waitFor();
+    await page.reload();
+    await rowOf(page, "node-2").getByText("lost at").waitFor();
+    await shows(page.locator("#state"), "2 of 3 nodes are ready");
+    for (const text of ["invitations finished", "of them accepted"]) await shows(total(page, text), "incomplete");
+
+    await nodes[0]!.kill();
+    await page.locator("#stale").getByText("These figures are from").waitFor();
+    assert.ok(Number(await page.locator("main").evaluate((main) => getComputedStyle(main).opacity)) < 1);
+    assert.deepEqual(problems, []);
+  });
+
+  test("operators get no advice to restart an older node that still has devices", async (t) => {
+    const reason = "ringfleet: the node was drained; restart it to serve again";
+    const calls = { callers: 1, callees: 2 };
+    const page = await openWithStatus(t, { ready: false, reason, devices: 3, calls });
+    assert.equal(await page.locator("#nodes [data-label=State]").textContent(), "draining, 3 devices left");
+    assert.equal(await total(page, "calls in progress").locator("strong").textContent(), "1");
+  });
+
+  test("operators' figures follow the nodes' clock, and 100 % means all", async (t) => {
+    const time = "2020-01-01T12:00:00Z";
+    const periods = [{ start: time, outcomes: { accepted: 999, refused: 1 } }];
+    const faults = [{ time, invitation: "1", reason: "CALLEE_LOST", seconds: 1 }];
+    const page = await openWithStatus(t, { recent: { periods, faults } }, time);
+    assert.equal(await total(page, "of them accepted").locator("strong").textContent(), "99 %");
+
+    await page.locator("#failures button").focus();
+    for (let i = 0; i < 2; i++) await page.waitForResponse("**/status/nodes");
+    assert.equal(await page.locator("#failures button:focus").count(), 1, "a refresh has replaced the button");
+  });
+
+  test("operators may paste spaces into Why, and never see the answer to an earlier question", async (t) => {
+    const page = await openWithStatus(t, {});
+    const ask = async (text: string) => {
+      await page.getByLabel("User or invitation").fill(text);
+      await click(page.locator("#why"), "Explain");
+    };
+    const explanation = page.locator("#explanation");
+    await ask("bob ");
+    assert.match((await explanation.locator("h3").first().textContent())!, /^bob at \d/);
+    await ask(" ");
+    await explanation.getByText("enter a user").waitFor();
+    await page.route("**/explain?*", () => undefined);
+    await ask("carol");
+    assert.equal(await explanation.textContent(), "Asking the nodes…");
   });
 
   test("neither page is there with --pages=false", async (t) => {
