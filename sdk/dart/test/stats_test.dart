@@ -44,4 +44,20 @@ void statsTests() {
     final seen = [for (final stats in reports) (stats.concealed, stats.roundTrip?.inMilliseconds)];
     expect(seen, [(25, 1500), (25, null), (0, null)]);
   });
+
+  test('stats: a track that has ended is no loss, and hides no loss', () async {
+    const inbound = {'type': 'inbound-rtp'};
+    final reports = await _read([
+      for (final (packets, samples) in [(100, 1000), (200, 2000)])
+        [
+          {'id': 1, ...inbound, 'packetsReceived': 100, 'totalSamplesReceived': samples, 'concealedSamples': samples},
+          {'id': 2, ...inbound, 'packetsReceived': packets, 'totalSamplesReceived': samples},
+          {'id': 'old out', 'type': 'outbound-rtp', 'packetsSent': 100},
+          {'id': 'out', 'type': 'outbound-rtp', 'packetsSent': packets},
+          {'id': 'old theirs', 'type': 'remote-inbound-rtp', 'localId': 'old out', 'fractionLost': 0},
+          {'id': 'theirs', 'type': 'remote-inbound-rtp', 'localId': 'out', 'fractionLost': 0.2},
+        ],
+    ]);
+    expect((reports.last.concealed, reports.last.outgoingLoss), (0, 20));
+  });
 }

@@ -51,6 +51,29 @@ test("late sound counts without any loss, but a pause of the sender does not", a
   assert.equal((await next({ jitterBufferEmittedCount: 96_000, jitterBufferDelay: 1.5 * 96_000 })).roundTripMs, 1_500);
 });
 
+test("an audio track that has ended is no loss, and hides no loss of the track that goes on", async () => {
+  let polls = 0;
+  const entries = (n: number) => [
+    // The browser makes up all sound of a track without packets.
+    {
+      id: "old in",
+      type: "inbound-rtp",
+      packetsReceived: 100,
+      totalSamplesReceived: n * 96_000,
+      concealedSamples: n * 96_000,
+    },
+    { id: "in", type: "inbound-rtp", packetsReceived: n * 100, totalSamplesReceived: n * 96_000 },
+    { id: "old out", type: "outbound-rtp", packetsSent: 100 },
+    { id: "out", type: "outbound-rtp", packetsSent: n * 100 },
+    { id: "old remote", type: "remote-inbound-rtp", localId: "old out", fractionLost: 0 },
+    { id: "remote", type: "remote-inbound-rtp", localId: "out", fractionLost: 0.2, packetsLost: n * 20 },
+  ];
+  const read = statsReader({ getStats: () => Promise.resolve(entries(++polls)) });
+  await read();
+  const { received, concealed, outgoingLoss } = await read();
+  assert.deepEqual({ received, concealed, outgoingLoss }, { received: 100, concealed: 0, outgoingLoss: 20 });
+});
+
 // Each character is a reading: S speech, n the room's noise, 0 zeros, L zeros while another user speaks, K the system's
 // mute, M the user's mute, H a hold by the peer, D a disabled track. In the results ! is no-signal and K system-muted.
 for (const [name, readings, results, kind] of [

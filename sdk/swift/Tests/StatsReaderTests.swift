@@ -31,4 +31,26 @@ struct StatsReaderTests {
         #expect(stats.concealed == concealed)
         #expect(late == .milliseconds(lateMs))
     }
+
+    @Test func aTrackThatHasEndedIsNoLossAndHidesNoLoss() {
+        var reader = StatsReader()
+        let entry = WebRTCStatsEntry.init
+        var stats = Call.Stats()
+        for round in 1...2 {
+            let (packets, samples) = (100 * round, 1000 * round)
+            let ended: [String: Any] = [
+                "packetsReceived": 100, "totalSamplesReceived": samples, "concealedSamples": samples,
+            ]
+            stats = reader.read([
+                entry("old in", "inbound-rtp", ended),
+                entry("in", "inbound-rtp", ["packetsReceived": packets, "totalSamplesReceived": samples]),
+                entry("old out", "outbound-rtp", ["packetsSent": 100]),
+                entry("out", "outbound-rtp", ["packetsSent": packets]),
+                entry("old theirs", "remote-inbound-rtp", ["localId": "old out", "fractionLost": 0]),
+                entry("theirs", "remote-inbound-rtp", ["localId": "out", "fractionLost": 0.2]),
+            ])
+        }
+        #expect(stats.concealed == 0)
+        #expect(stats.outgoingLoss == 20)
+    }
 }

@@ -22,6 +22,8 @@ interface Entry extends Partial<Record<Counter, number>> {
   id: string;
   type: string;
   kind?: string;
+  /** The outgoing stream that a remote entry is about. */
+  localId?: string;
   fractionLost?: number;
   roundTripTime?: number;
   currentRoundTripTime?: number;
@@ -44,8 +46,7 @@ const minLateMs = 1_000;
 function playout(growth: (counter: Counter) => number) {
   const samples = growth("totalSamplesReceived");
   const packets = growth("packetsReceived") + growth("packetsLost");
-  // Without any packet the sender may have removed its track. A sender with DTX sends a few, and conceals nothing.
-  if (samples <= 0 || packets <= 0) return { concealed: 0, lateMs: 0 };
+  if (samples <= 0) return { concealed: 0, lateMs: 0 };
   const emitted = growth("jitterBufferEmittedCount");
   const waitMs = emitted > 0 && packets >= minSent ? (1000 * growth("jitterBufferDelay")) / emitted : 0;
   return {
@@ -75,13 +76,22 @@ export function statsReader(connection: { getStats(): Promise<Report> }): () => 
       const audio = all.filter(({ kind }) => kind === "audio");
       return audio.length ? audio : all;
     };
-    const growth = (type: string, counter: Counter) =>
-      streams(type).reduce((sum, entry) => sum + (entry[counter] ?? 0) - (before.get(entry.id)?.[counter] ?? 0), 0);
+    const growth = (list: Entry[], counter: Counter) =>
+      list.reduce((sum, entry) => sum + (entry[counter] ?? 0) - (before.get(entry.id)?.[counter] ?? 0), 0);
+
+    // A track that has ended keeps its entries, and the browser conceals all of its sound. A sender with DTX sends a few
+    // packets, and conceals nothing.
+    const flows = (entry: Entry) => growth([entry], "packetsReceived") + growth([entry], "packetsLost") > 0;
+    const inbound = streams("inbound-rtp").filter(flows);
+    const isCurrent = ({ localId }: Entry) => {
+      const outbound = streams("outbound-rtp").filter(({ id }) => id === (localId ?? id));
+      return growth(outbound, "packetsSent") >= minSent;
+    };
+    const remote = streams("remote-inbound-rtp").find(isCurrent);
 
     const pairId = entries.find((entry) => entry.selectedCandidatePairId)?.selectedCandidatePairId;
     const pair = byId.get(pairId) ?? entries.find(({ selected }) => selected);
     const ends = [byId.get(pair?.localCandidateId), byId.get(pair?.remoteCandidateId)];
-    const [remote] = growth("outbound-rtp", "packetsSent") >= minSent ? streams("remote-inbound-rtp") : [];
 
     // The browser shows a measurement until it has the next one, which takes several polls.
     const isRepeated = (entry: Entry | undefined, counter: Counter) =>
@@ -91,11 +101,11 @@ export function statsReader(connection: { getStats(): Promise<Report> }): () => 
         ? [remote?.roundTripTime, isRepeated(remote, "roundTripTimeMeasurements")]
         : [pair.currentRoundTripTime, isRepeated(pair, "responsesReceived")];
     const networkMs = roundTrip === undefined ? 0 : Math.max(1000 * roundTrip, 1);
-    const { concealed, lateMs } = playout((counter) => growth("inbound-rtp", counter));
+    const { concealed, lateMs } = playout((counter) => growth(inbound, counter));
     const outgoingLoss = 100 * (remote?.fractionLost ?? 0);
     return {
-      received: growth("inbound-rtp", "packetsReceived"),
-      lost: growth("inbound-rtp", "packetsLost"),
+      received: growth(inbound, "packetsReceived"),
+      lost: growth(inbound, "packetsLost"),
       concealed,
       outgoingLoss,
       outgoingLossRepeated: outgoingLoss ? isRepeated(remote, "packetsLost") : !remote,

@@ -52,8 +52,7 @@ final class StatsPoller {
     final pairId = _entries.values.map((entry) => entry['selectedCandidatePairId']).nonNulls.firstOrNull;
     final pair = _entries[pairId] ?? _entries.values.where((entry) => entry['selected'] == true).firstOrNull;
     final ends = [?_entries[pair?['localCandidateId']], ?_entries[pair?['remoteCandidateId']]];
-    final sendsEnough = _growth('outbound-rtp', 'packetsSent') >= _minSent;
-    final remote = sendsEnough ? _streams('remote-inbound-rtp').firstOrNull : null;
+    final remote = _streams('remote-inbound-rtp').where(_isCurrent).firstOrNull;
     final fractionLost = _number(remote, 'fractionLost') ?? 0;
     final (:concealed, :lateMs) = _playout();
     return MediaStats(
@@ -71,8 +70,7 @@ final class StatsPoller {
   ({int concealed, int lateMs}) _playout() {
     final samples = _inbound('totalSamplesReceived');
     final packets = _inbound('packetsReceived') + _inbound('packetsLost');
-    // Without any packet the sender may have removed its track. A sender with DTX sends a few.
-    if (samples <= 0 || packets <= 0) return (concealed: 0, lateMs: 0);
+    if (samples <= 0) return (concealed: 0, lateMs: 0);
     final concealed = 100 * _inbound('concealedSamples') / samples;
     final emitted = _inbound('jitterBufferEmittedCount');
     final waitMs = emitted > 0 && packets >= _minSent ? (1000 * _inbound('jitterBufferDelay') / emitted).round() : 0;
@@ -117,10 +115,20 @@ final class StatsPoller {
     return audio.isEmpty ? all : audio;
   }
 
-  num _inbound(String counter) => _growth('inbound-rtp', counter);
+  /// Whether the outgoing stream that the peer reports on is still being sent.
+  bool _isCurrent(StatsEntry remote) {
+    final localId = remote['localId'];
+    final outbound = _streams('outbound-rtp').where((entry) => localId == null || entry['id'] == localId);
+    return _growth(outbound, 'packetsSent') >= _minSent;
+  }
 
-  num _growth(String type, String counter) =>
-      _streams(type).fold(0, (sum, entry) => sum + (_growthOf(entry, counter) ?? 0));
+  /// A track that has ended keeps its entry, and WebRTC conceals all of its sound. With DTX a few packets come.
+  bool _flows(StatsEntry stream) => _growth([stream], 'packetsReceived') + _growth([stream], 'packetsLost') > 0;
+
+  num _inbound(String counter) => _growth(_streams('inbound-rtp').where(_flows), counter);
+
+  num _growth(Iterable<StatsEntry> streams, String counter) =>
+      streams.fold(0, (sum, entry) => sum + (_growthOf(entry, counter) ?? 0));
 
   num? _growthOf(StatsEntry? entry, String counter) {
     final count = _number(entry, counter);

@@ -31,8 +31,7 @@ struct StatsReader {
         (earlier, current) = (current, entries)
         let pair = entry(entries.compactMap { $0.texts["selectedCandidatePairId"] }.first)
         let ends = ["localCandidateId", "remoteCandidateId"].compactMap { entry(pair?.texts[$0]) }
-        let sends = growth(of: "packetsSent", in: "outbound-rtp") >= Self.minSent
-        let remote = sends ? streams("remote-inbound-rtp").first : nil
+        let remote = streams("remote-inbound-rtp").first { isCurrent($0) }
         let fractionLost = remote?.numbers["fractionLost"] ?? 0
         let (concealed, lateMs) = playout
 
@@ -65,12 +64,11 @@ struct StatsReader {
     private var playout: (concealed: Int, lateMs: Int) {
         let samples = growth(of: "totalSamplesReceived")
         let packets = growth(of: "packetsReceived") + growth(of: "packetsLost")
-        // Without any packet the sender may have removed its track. A sender with DTX sends a few.
-        guard samples > 0, packets > 0 else { return (0, 0) }
+        guard samples > 0 else { return (0, 0) }
         let concealed = growth(of: "concealedSamples")
         let emitted = growth(of: "jitterBufferEmittedCount")
-        let flows = emitted > 0 && packets >= Self.minSent
-        let waitMs = flows ? whole(1000 * growth(of: "jitterBufferDelay") / emitted) : 0
+        let isSteady = emitted > 0 && packets >= Self.minSent
+        let waitMs = isSteady ? whole(1000 * growth(of: "jitterBufferDelay") / emitted) : 0
         return (whole(100 * concealed / samples), waitMs >= Self.minLateMs ? waitMs : 0)
     }
 
@@ -99,8 +97,22 @@ struct StatsReader {
         return audio.isEmpty ? all : audio
     }
 
-    private func growth(of counter: String, in type: String = "inbound-rtp") -> Double {
-        streams(type).map { growth(of: counter, in: $0) }.reduce(0, +)
+    /// Whether the outgoing stream that the peer reports on is still being sent.
+    private func isCurrent(_ remote: WebRTCStatsEntry) -> Bool {
+        let localID = remote.texts["localId"]
+        let outbound = streams("outbound-rtp").filter { localID == nil || $0.id == localID }
+        let sent: Double = outbound.map { growth(of: "packetsSent", in: $0) }.reduce(0, +)
+        return sent >= Self.minSent
+    }
+
+    /// A track that has ended keeps its entry, and WebRTC conceals all of its sound. With DTX a few packets come.
+    private func flows(_ stream: WebRTCStatsEntry) -> Bool {
+        growth(of: "packetsReceived", in: stream) + growth(of: "packetsLost", in: stream) > 0
+    }
+
+    /// The growth of a counter in the incoming streams that flow.
+    private func growth(of counter: String) -> Double {
+        streams("inbound-rtp").filter { flows($0) }.map { growth(of: counter, in: $0) }.reduce(0, +)
     }
 
     private func growth(of counter: String, in entry: WebRTCStatsEntry) -> Double {

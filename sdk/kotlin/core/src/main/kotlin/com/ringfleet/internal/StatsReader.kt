@@ -15,12 +15,10 @@ internal class StatsReader {
         current = entries.associateBy { it.id }
         val pair = entries.firstNotNullOfOrNull { it.linked("selectedCandidatePairId") }
         val ends = listOfNotNull(pair?.linked("localCandidateId"), pair?.linked("remoteCandidateId"))
-        val sends = growth("outbound-rtp", "packetsSent") >= MIN_SENT
-        val remote = streams("remote-inbound-rtp").firstOrNull().takeIf { sends }
+        val remote = streams("remote-inbound-rtp").firstOrNull(::isCurrent)
         val fractionLost = remote?.number("fractionLost") ?: 0.0
         val packets = inbound("packetsReceived") + inbound("packetsLost")
-        // Without any packet the sender may have removed its track. A sender with DTX sends a few.
-        val plays = packets > 0 && inbound("totalSamplesReceived") > 0
+        val plays = inbound("totalSamplesReceived") > 0
         return MediaStats(
             received = inbound("packetsReceived").toLong(),
             lost = inbound("packetsLost").toLong(),
@@ -79,9 +77,22 @@ internal class StatsReader {
         return all.filter { it.values["kind"] == "audio" }.ifEmpty { all }
     }
 
-    private fun inbound(counter: String) = growth("inbound-rtp", counter)
+    /** Whether the outgoing stream that the peer reports on is still being sent. */
+    private fun isCurrent(remote: StatsEntry): Boolean {
+        val localId = remote.values["localId"]
+        val outbound = streams("outbound-rtp").filter { localId == null || it.id == localId }
+        return growth(outbound, "packetsSent") >= MIN_SENT
+    }
 
-    private fun growth(type: String, counter: String): Double = streams(type).sumOf { it.growth(counter) ?: 0.0 }
+    /** A track that has ended keeps its entry, and WebRTC conceals all of its sound. With DTX a few packets come. */
+    private fun flows(stream: StatsEntry): Boolean {
+        val packets = listOf("packetsReceived", "packetsLost").sumOf { stream.growth(it) ?: 0.0 }
+        return packets > 0
+    }
+
+    private fun inbound(counter: String) = growth(streams("inbound-rtp").filter(::flows), counter)
+
+    private fun growth(streams: List<StatsEntry>, counter: String): Double = streams.sumOf { it.growth(counter) ?: 0.0 }
 
     private fun StatsEntry.growth(counter: String) = number(counter)?.minus(earlier[id]?.number(counter) ?: 0.0)
 

@@ -35,4 +35,23 @@ class StatsReaderTest {
         }
         assertEquals(listOf(25 to 1_500L, 25 to 0L, 0 to 0L), seen)
     }
+
+    @Test
+    fun `a track that has ended is no loss, and hides no loss`() {
+        val reader = StatsReader()
+        val stats = listOf(1, 2).map { n ->
+            val samples = "totalSamplesReceived" to 1_000 * n
+            val madeUp = "concealedSamples" to 1_000 * n
+            val entries = listOf(
+                StatsEntry("old in", "inbound-rtp", mapOf("packetsReceived" to 100, samples, madeUp)),
+                StatsEntry("in", "inbound-rtp", mapOf("packetsReceived" to 100 * n, samples)),
+                StatsEntry("old out", "outbound-rtp", mapOf("packetsSent" to 100)),
+                StatsEntry("out", "outbound-rtp", mapOf("packetsSent" to 100 * n)),
+                StatsEntry("old theirs", "remote-inbound-rtp", mapOf("localId" to "old out", "fractionLost" to 0)),
+                StatsEntry("theirs", "remote-inbound-rtp", mapOf("localId" to "out", "fractionLost" to 0.2)),
+            )
+            reader.read(entries)
+        }.last()
+        assertEquals(0 to 20, stats.concealed to stats.outgoingLoss)
+    }
 }
