@@ -19,6 +19,7 @@ import type {
   InviteOptions,
   OutgoingInvitation,
 } from "../invitations/invitation.js";
+import { offerTakeBack } from "../calls/take-back.js";
 import { clearCallLog, deleteCalls, markSeen, queryMissed } from "./missed-calls.js";
 import type { MissedCall } from "./missed-calls.js";
 import { queryHistory } from "./recent-calls.js";
@@ -652,6 +653,7 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
       return remove;
     },
   };
+  offerTakeBack(client, session);
   onScreen(client, () => {
     hasScreen = true;
     if (session.welcome()) session.clock.wakeAt(session.clock.now());

@@ -9,13 +9,12 @@ import type { AddOptions, Call, CallOutcome, TransferOptions } from "./call.js";
 import { memberRings } from "./members.js";
 import { newNodeAdd, stopRing } from "./node-add.js";
 import type { NodeAdd } from "./node-add.js";
-import { takeBack } from "./take-back.js";
+import { noteTransfer, takeBack, transferOf } from "./take-back.js";
 import { checkTerms } from "../invitations/invitation.js";
 import type { Invitation, OutgoingInvitation } from "../invitations/invitation.js";
 import { randomKey } from "../invitations/table.js";
 import type { Session } from "../session/session.js";
 import { checkId } from "../wire/check.js";
-import type { AddFrame } from "../wire/frames.js";
 import { warnOfUnknownOptions } from "../wire/options.js";
 import { RingfleetError } from "../wire/outcome.js";
 import type { Failed, Outcome, Reason } from "../wire/outcome.js";
@@ -62,8 +61,6 @@ export function newAdds(host: AddsHost) {
   const { session } = host;
   const invitations = new Set<OutgoingInvitation>();
   const nodeAdds = new Set<NodeAdd>();
-  /** The Add of the transfer with which this device has left the call. */
-  let transferred: AddFrame | undefined;
 
   const adopt = (invitation: Invitation) => {
     if (invitation.direction !== "outgoing") return;
@@ -101,7 +98,7 @@ export function newAdds(host: AddsHost) {
     const outcome = await add.ended;
     signal?.removeEventListener("abort", cancel);
     nodeAdds.delete(add);
-    if (transfer && outcome.outcome === "accepted") transferred = frame;
+    if (transfer && outcome.outcome === "accepted") noteTransfer(call, frame);
     return outcome;
   };
 
@@ -147,7 +144,7 @@ export function newAdds(host: AddsHost) {
       throw new RingfleetError("CANCELED", "the transfer was canceled");
     },
 
-    takeBack: (): Promise<void> => takeBack(session, transferred, transferMs),
+    takeBack: (call: Call): Promise<void> => takeBack(session, transferOf(call)),
 
     cancel(call: Call, user: string) {
       checkId("user", user);

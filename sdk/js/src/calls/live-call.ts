@@ -568,7 +568,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     },
     add: (user, options): Promise<CallOutcome> => adds.add(call, user, options),
     transfer: (user, options): Promise<void> => adds.transfer(call, user, options),
-    takeBack: adds.takeBack,
+    takeBack: (): Promise<void> => adds.takeBack(call),
     cancelAdd: (user): void => adds.cancel(call, user),
     reportMedia: (connected: boolean, user?: string) => changeMedia(() => reportMember(connected, user)),
     iceConfiguration: iceRequests(session, relayOnly),
