@@ -30,6 +30,7 @@ export interface RingfleetCallProps {
   "no-tone"?: true;
   "no-notification"?: true;
   "no-prompt"?: true;
+  "no-missed"?: true;
   id?: string;
   class?: string;
   className?: string;

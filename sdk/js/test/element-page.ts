@@ -160,13 +160,42 @@ export async function press(page: Page, name: string): Promise<void> {
   };
   for (let presses = 0, key; key !== "Enter"; presses++) {
     assert.ok(presses < 20, `the keyboard does not reach ${name}`);
-    await page.keyboard.press((key = await button.evaluate(direction)));
+    key = await button.evaluate(direction);
+    // A person reads a button that has just changed.
+    if (key === "Enter") await button.and(page.locator(":not([data-unread])")).waitFor();
+    await page.keyboard.press(key);
   }
+}
+
+/**
+ * Runs in a page. Once a button is gone, it waits for `delayMs` and clicks the place where the button was. `hit`
+ * resolves to the label of the button that is there now.
+ */
+export function clickOnChange(aim: Element, delayMs: number) {
+  const root = aim.getRootNode() as ShadowRoot;
+  const box = aim.getBoundingClientRect();
+  const [x, y] = [box.x + box.width / 2, box.y + box.height / 2];
+  const isThere = (button: Element) => {
+    const { left, top, right, bottom } = button.getBoundingClientRect();
+    return left < x && right > x && top < y && bottom > y;
+  };
+  const click = () => {
+    const button = Array.from(root.querySelectorAll("button")).find(isThere);
+    button?.dispatchEvent(new MouseEvent("click", { detail: 1, bubbles: true }));
+    return button?.textContent;
+  };
+  const gone = new Promise<void>((resolve) =>
+    new MutationObserver(() => aim.isConnected || resolve()).observe(root, { subtree: true, childList: true }),
+  );
+  return { hit: gone.then(() => new Promise((resolve) => setTimeout(() => resolve(click()), delayMs))) };
 }
 
 export const phoneSize = { width: 360, height: 640 };
 
-/** Waits for a state and a text. Then axe-core must find nothing, and the buttons and the name must fit the display. */
+/**
+ * Waits for a state and a text. Then axe-core must find nothing, the buttons and the texts must fit the display, and
+ * nothing but an open menu may overlap a button.
+ */
 export async function inspect(page: Page, state: ScreenState, text: string, shot: string = state): Promise<void> {
   await reaches(page, state);
   await shows(page, text);
@@ -179,11 +208,25 @@ export async function inspect(page: Page, state: ScreenState, text: string, shot
       const { left, top, right, bottom } = element.getBoundingClientRect();
       return left < 0 || top < 0 || right > innerWidth || bottom > innerHeight;
     });
-    return [...violations.map(({ id, nodes }) => `${id}: ${nodes[0]!.html}`), ...outside.map((e) => e.outerHTML)];
+    const overlap = (first: Element, second: Element) => {
+      const [a, b] = [first.getBoundingClientRect(), second.getBoundingClientRect()];
+      const width = Math.min(a.right, b.right) - Math.max(a.left, b.left);
+      const height = Math.min(a.bottom, b.bottom) - Math.max(a.top, b.top);
+      return width > 1 && height > 1 && !first.contains(second) && !second.contains(first);
+    };
+    const flat = Array.from(host.shadowRoot!.querySelectorAll(".panel :is(button, p, .notice, .banner):not(.menu *)"));
+    const covered = flat
+      .filter((each) => each.matches("button"))
+      .flatMap((button) => flat.filter((each) => overlap(button, each)).map((each) => [each, button] as const));
+    return [
+      ...violations.map(({ id, nodes }) => `${id}: ${nodes[0]!.html}`),
+      ...outside.map((e) => e.outerHTML),
+      ...covered.map(([each, button]) => `"${each.textContent}" overlaps "${button.textContent}"`),
+    ];
   });
   assert.deepEqual(findings, [], shot);
   if (!process.env.SHOTS) return;
-  for (const [name, size] of Object.entries({ desktop: { width: 1024, height: 640 }, phone: phoneSize })) {
+  for (const [name, size] of Object.entries({ desktop: { width: 1024, height: 640 }, phone: page.viewportSize()! })) {
     await page.setViewportSize(size);
     await page.screenshot({ path: `${process.env.SHOTS}/${shot}-${name}.png` });
   }

@@ -87,8 +87,8 @@ export async function open(t: TestContext, user: string, options?: ClientOptions
 }
 
 /** A user without a browser and without media. */
-export async function caller(t: TestContext, user: string, name?: string) {
-  const client = new Client(nodeOf(t).url, { user, name, WebSocket, joinable: true });
+export async function caller(t: TestContext, user: string, name?: string, options?: ClientOptions) {
+  const client = new Client(nodeOf(t).url, { user, name, WebSocket, joinable: true, ...options });
   t.after(() => client.logout());
   await client.login();
   return client;

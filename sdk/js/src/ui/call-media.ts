@@ -10,14 +10,15 @@ import { earlyChannel } from "../calls/early.js";
 import { rivalryOf } from "../calls/rivals.js";
 import { startConnections } from "../webrtc/connect.js";
 import type { MediaSources } from "./capture.js";
-import { savedChoice, saveChoice } from "./choices.js";
 import type { CameraChoice } from "./choices.js";
 import { Devices } from "./devices.js";
 import type { Source } from "./devices.js";
 import { Link } from "./link.js";
 import type { PeerMedia } from "./link.js";
+import { keyOf, newShelf } from "./memory.js";
 
 const reportAgainMs = 500;
+const cameras = newShelf<CameraChoice>("sessionStorage", "devices");
 
 export class CallMedia {
   /** Undefined until the user has dialled or accepted. */
@@ -132,7 +133,7 @@ export class CallMedia {
 
   /** Only a reload restores the camera. After a move, another camera would show another place. */
   private earlierChoice(): CameraChoice {
-    const saved = savedChoice(this.call);
+    const saved = cameras.get(keyOf(this.call));
     return saved && rivalryOf(this.call).takenOver === "reload" ? saved : { camera: false };
   }
 
@@ -167,7 +168,7 @@ export class CallMedia {
     this.hasVideo ||= call.video || call.cameraOff || devices.on.camera;
     this.cameraOff = this.hasVideo && !devices.on.camera;
     if (this.cameraOff !== call.cameraOff) call.setCameraOff(this.cameraOff);
-    if (call.joinable) saveChoice(call, { camera: devices.on.camera, facingMode: devices.facingMode });
+    if (call.joinable) cameras.set(keyOf(call), { camera: devices.on.camera, facingMode: devices.facingMode });
   }
 
   private updateLink(user: string, link: Link) {

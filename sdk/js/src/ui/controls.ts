@@ -19,23 +19,10 @@ export interface Controls {
   update(t: Translate): void;
 }
 
-/**
- * The buttons of a returning call appear in the place of "Take back" and "Close". They ignore the pointer for this
- * time, because such an early click was aimed at one of those two.
- */
-const reactionMs = 500;
-
 function answerButtons(line: Line) {
-  const shownAt = performance.now();
-  const newAnswer = (part: string, answer: () => unknown) =>
-    newButton(part, ({ detail: clicks }) => {
-      const isEarlyClick = clicks > 0 && performance.now() - shownAt < reactionMs;
-      if (line.call.returned && isEarlyClick) return;
-      answer();
-    });
-  const decline = newAnswer("decline", () => line.call.hangUp());
-  const audioOnly = newAnswer("audio-only", () => line.accept(false));
-  const accept = newAnswer("accept", () => line.accept(line.call.video));
+  const decline = newButton("decline", () => line.call.hangUp());
+  const audioOnly = newButton("audio-only", () => line.accept(false));
+  const accept = newButton("accept", () => line.accept(line.call.video));
   return {
     elements: [decline.element, audioOnly.element, accept.element],
     update(t: Translate) {
@@ -56,8 +43,8 @@ export function newControls(line: Line, board: Switchboard): Controls {
   const [camera, screen] = [toggle("camera"), toggle("screen")];
   const hold = newButton("hold", () => call.hold(!call.held));
   const hangUp = newButton("hang-up", () => call.hangUp());
-  const takeBack = newButton("take-back", () => board.takeBack(line));
-  const close = newButton("close", () => board.dismiss());
+  const takeBack = newButton("take-back", () => board.takeBack(line.takeBack));
+  const close = newButton("close", () => board.close());
   const buttons = [microphone, camera, screen, hold, menu, hangUp, takeBack, close].map((button) => button.element);
   const element = h("div", { class: "controls", part: "controls" }, ...answer.elements, ...buttons);
   return {
@@ -128,7 +115,7 @@ export function newBanner(line: Line, board: Switchboard, mayAdd: () => boolean)
   const [name, status] = [h("bdi"), h("span")];
   const answer = answerButtons(line);
   const connect = newConnect(line, board, mayAdd);
-  const takeBack = newAction(() => board.takeBack(line));
+  const takeBack = newAction(() => board.takeBack(line.takeBack));
   const resume = newButton("hold", () => board.resume(line));
   const element = h("div", { class: "banner", part: "banner", role: "group" }, h("p", {}, name, status));
   element.append(...answer.elements, connect.element, takeBack, resume.element);

@@ -38,7 +38,7 @@ export function newAction(click: () => unknown): HTMLButtonElement {
 }
 
 /** Returns a button with the function that updates it. The label is always its accessible name. */
-export function newButton(part: string, click: (event: MouseEvent) => unknown) {
+export function newButton(part: string, click: () => unknown) {
   const [face, caption] = [h("span", { class: "face", part: `button ${part}` }), h("span", { class: "caption" })];
   const element = h("button", { type: "button", class: part }, face, caption);
   element.addEventListener("click", click);

@@ -27,7 +27,15 @@ const invalid = (message: string) => new RingfleetError("INVALID_ARGUMENT", `<ri
 
 /** Shows all calls of a client, with their audio and video. It fires `statechange` when `state` has changed. */
 export class RingfleetCallElement extends Base {
-  static readonly observedAttributes = ["muted", "no-tone", "no-add", "no-notification", "no-prompt", "inline"];
+  static readonly observedAttributes = [
+    "muted",
+    "no-tone",
+    "no-add",
+    "no-notification",
+    "no-prompt",
+    "no-missed",
+    "inline",
+  ];
 
   /** Replaces `navigator.mediaDevices` for later calls, for example to blur the background. */
   declare mediaDevices: MediaSources | undefined;
@@ -98,10 +106,15 @@ export class RingfleetCallElement extends Base {
 
   /** Calls a user or a team like `client.call`, and opens the devices. A call in progress is put on hold. */
   dial(user: string | readonly string[], options?: CallOptions): Call {
-    if (!this.board) throw invalid("dial needs the property client, and an element that is in the document");
-    const call = this.board.client.call(user, options);
-    this.board.update(call);
+    const board = this.boardFor("dial");
+    const call = board.client.call(user, options);
+    board.update(call);
     return call;
+  }
+
+  /** Opens the menu "Devices", also outside of a call. Call it during a click, because it asks for the microphone. */
+  showDevices(): void {
+    this.boardFor("showDevices").showDevices(this.screen.media());
   }
 
   /** @internal */
@@ -117,6 +130,11 @@ export class RingfleetCallElement extends Base {
   /** @internal */
   attributeChangedCallback(): void {
     this.schedule();
+  }
+
+  private boardFor(method: string): Switchboard {
+    if (!this.board) throw invalid(`${method} needs the property client, and an element that is in the document`);
+    return this.board;
   }
 
   private attach() {
@@ -139,7 +157,7 @@ export class RingfleetCallElement extends Base {
     if (!this.board && !this.hasAttribute("state")) return;
     const before = this.ownState;
     const state = (this.ownState = this.draw(this.board, translator(this.ownTexts)));
-    if (this.board?.front || this.board?.handover.offer) this.tick = setTimeout(() => this.schedule(), tickMs);
+    if (state !== "idle" || this.hasAttribute("prompt")) this.tick = setTimeout(() => this.schedule(), tickMs);
     if (state !== before) this.dispatchEvent(new Event("statechange"));
   }
 }

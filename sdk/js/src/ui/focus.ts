@@ -1,5 +1,5 @@
 /**
- * Moves the focus, and drops accidental presses. The focus goes to the panel and never to a button.
+ * Moves the focus. The focus goes to the panel and never to a button.
  *
  * @module
  */
@@ -17,15 +17,6 @@ const mayBeTyping = (element: HTMLElement | null) =>
 /** Returns a function to call before each redraw. Call its result after the redraw. */
 export function manageFocus(panel: HTMLElement): () => (opened: "by user" | "by caller" | undefined) => void {
   let previous: HTMLElement | null = null;
-  let clicked: Element | null = null;
-
-  // The second half of a double click on Accept must not hit the button that has taken its place.
-  const dropStrayClick = (event: MouseEvent) => {
-    const button = (event.target as Element).closest("button");
-    if (event.detail > 1 && button !== clicked) event.stopPropagation();
-    else clicked = button;
-  };
-  panel.addEventListener("click", dropStrayClick, true);
 
   return () => {
     const before = focused();

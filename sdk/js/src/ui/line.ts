@@ -6,13 +6,17 @@
 
 import type { Call, CallOutcome } from "../calls/call.js";
 import { rivalryOf } from "../calls/rivals.js";
+import { transferOf } from "../calls/take-back.js";
 import { CallMedia } from "./call-media.js";
+import { keyOf, newShelf } from "./memory.js";
 import type { Names } from "./names.js";
 import { MuteReminder } from "./reminder.js";
 import { TakeBack } from "./take-back.js";
 
 /** After this time without media, "reconnecting" would promise too much. */
 export const stalledMs = 15_000;
+
+const smallCalls = newShelf<boolean>("sessionStorage", "small");
 
 export class Line extends CallMedia {
   /** The form that is open. `picker` is the app's own replacement for the field of a user. */
@@ -24,7 +28,7 @@ export class Line extends CallMedia {
   /** Set when this side has left the call with a transfer. */
   takeBack: TakeBack | undefined;
   /** Whether the user has made the call's screen small. */
-  small = false;
+  small: boolean;
   /** Whether the user has stopped the tone of this ring. */
   silenced = false;
   readonly reminder = new MuteReminder(() => this.changed());
@@ -40,6 +44,7 @@ export class Line extends CallMedia {
     changed: () => void,
   ) {
     super(call, changed, call.state === "active");
+    this.small = call.state === "active" && !!smallCalls.get(keyOf(call));
     call.on("media", (media) => (this.stoppedAt = media === "stopped" ? performance.now() : Infinity));
   }
 
@@ -65,6 +70,12 @@ export class Line extends CallMedia {
     this.changed();
   }
 
+  resize(small: boolean): void {
+    this.small = small;
+    smallCalls.set(keyOf(this.call), small);
+    this.show(undefined);
+  }
+
   /** Adds a user to the call. It never rejects. */
   async add(user: string): Promise<void> {
     this.show(undefined);
@@ -84,7 +95,7 @@ export class Line extends CallMedia {
     front.show(undefined);
     try {
       await this.call.transfer(user);
-      this.takeBack = new TakeBack(this.call, user);
+      this.takeBack = this.newTakeBack(user);
     } catch (error) {
       this.transferTo = undefined;
       front.failedAdd = { user, error, transfer: true };
@@ -95,6 +106,13 @@ export class Line extends CallMedia {
   dismissProblem(): void {
     if (this.failedAdd) this.show(this.form);
     else this.devices?.dismissProblems();
+  }
+
+  private newTakeBack(user: string) {
+    const { call, names } = this;
+    const members = call.members.map((member) => member.user);
+    const transfer = { user, name: names.of(user), members, at: Date.now(), add: transferOf(call) };
+    return new TakeBack(transfer, () => call.takeBack());
   }
 
   protected override update(): void {

@@ -11,6 +11,7 @@ import { h, newButton, setText } from "./dom.js";
 import { icon } from "./icons.js";
 import type { Line } from "./line.js";
 import { newMeter } from "./meter.js";
+import type { MuteReminder } from "./reminder.js";
 import type { Translate } from "./texts.js";
 
 const icons = { microphone: "microphone", speaker: "sound", ringer: "bell", camera: "camera" } as const;
@@ -42,19 +43,14 @@ function newRow(devices: Devices, kind: DeviceKind, ...more: Node[]) {
   };
 }
 
-export function newMenu(line: Line): Controls {
-  const devices = line.devices!;
+export function newMenu(devices: Devices, muteReminder: MuteReminder, leave: () => void) {
   const meter = newMeter(() => devices.tracks.microphone);
   const rows = [
     newRow(devices, "microphone", meter),
     ...(["speaker", "ringer", "camera"] as const).map((kind) => newRow(devices, kind)),
   ];
   const [reminder, reminderLabel] = [h("input", { type: "checkbox" }), h("span")];
-  reminder.addEventListener("change", () => line.reminder.enable(reminder.checked));
-  const leave = () => {
-    element.closest(".panel")?.querySelector<HTMLElement>("button.devices")?.focus();
-    line.show(undefined);
-  };
+  reminder.addEventListener("change", () => muteReminder.enable(reminder.checked));
   const [title, close] = [h("p", { id: "menu" }), newButton("dismiss", leave)];
   const element: HTMLElement = h(
     "div",
@@ -70,15 +66,22 @@ export function newMenu(line: Line): Controls {
   });
   queueMicrotask(() => element.querySelector("select")!.focus()); // the view has inserted the menu by then
   return {
-    line,
     element,
-    update(t) {
+    update(t: Translate) {
       setText(title, t("devices"));
       meter.setAttribute("aria-label", t("level"));
       close.update(true, t("close"), "close");
       setText(reminderLabel, t("remindMuted"));
-      reminder.checked = line.reminder.enabled;
+      reminder.checked = muteReminder.enabled;
       for (const row of rows) row.update(t);
     },
   };
+}
+
+export function newCallMenu(line: Line): Controls {
+  const menu = newMenu(line.devices!, line.reminder, () => {
+    menu.element.closest(".panel")?.querySelector<HTMLElement>("button.devices")?.focus();
+    line.show(undefined);
+  });
+  return { line, ...menu };
 }

@@ -5,6 +5,7 @@
  */
 
 import type { QualityReason } from "../calls/call.js";
+import type { Card } from "./cards.js";
 import { h, newAction, newButton, setParagraphs, setText } from "./dom.js";
 import { icon } from "./icons.js";
 import type { Icon } from "./icons.js";
@@ -80,6 +81,23 @@ function newNotice(name: string, symbol: Icon, ...buttons: Node[]) {
   };
 }
 
+function newCardNotice() {
+  let shown: Card | undefined;
+  const action = newAction(() => shown?.action?.run());
+  const dismiss = newButton("dismiss", () => shown?.dismiss());
+  const notice = newNotice("card", "bell", action, dismiss.element);
+  return {
+    element: notice.element,
+    update(card: Card | undefined, t: Translate) {
+      shown = card;
+      action.hidden = !card?.action;
+      setText(action, card?.action?.label ?? "");
+      dismiss.update(true, t("dismiss"), "close");
+      return notice.update(card?.texts.join(" ").trim());
+    },
+  };
+}
+
 export function newNotices() {
   let line: Line | undefined;
   const retry = newAction(() => line?.devices?.set("microphone", true));
@@ -90,10 +108,11 @@ export function newNotices() {
   const reminder = newNotice("reminder", "microphoneOff", dismissReminder.element);
   const [quality, countdown] = [newNotice("quality", "warning"), newNotice("countdown", "clock")];
   const others = h("div", { class: "notice", part: "notice" });
+  const cardNotice = newCardNotice();
   return {
-    elements: [reminder.element, problem.element, quality.element, countdown.element, others],
+    elements: [reminder.element, problem.element, quality.element, countdown.element, cardNotice.element, others],
     /** Returns the texts for a screen reader, which hears of the countdown and of each mute only once. */
-    update(front: Line | undefined, online: boolean, t: Translate): string[] {
+    update(front: Line | undefined, online: boolean, card: Card | undefined, t: Translate): string[] {
       line = front?.devices && !front.over ? front : undefined;
       const texts = line ? noticesOf(line, online, t) : [];
       setParagraphs(others, texts);
@@ -108,6 +127,7 @@ export function newNotices() {
         quality.update(line && qualityOf(line, t)),
         countdown.update(line && countdownOf(line, t)) && t("endsSoon"),
         line?.reminder.appeared ? t("speakingMuted") : "",
+        cardNotice.update(card, t),
         ...texts,
       ];
     },

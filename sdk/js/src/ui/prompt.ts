@@ -1,40 +1,30 @@
 /**
- * The card that offers to continue a call here, or says that calls now ring elsewhere.
+ * Draws a card while there is no call.
  *
  * @module
  */
 
-import { isSeated } from "../calls/members.js";
+import type { Card } from "./cards.js";
 import { h, newAction, newButton, setParagraphs, setText } from "./dom.js";
-import type { Handover } from "./handover.js";
-import { memberName, nameOf } from "./status.js";
 import type { Translate } from "./texts.js";
 
-function textOf({ offer, displaced, dismissed, names }: Handover, t: Translate) {
-  if (offer) {
-    const members = offer.members?.filter(isSeated).map((member) => memberName(names, member));
-    return t("callWaits", members?.join(", ") || nameOf(names, offer));
-  }
-  return displaced && !dismissed ? t("ringsElsewhere") : "";
-}
-
 export function newPrompt() {
-  let shown: Handover | undefined;
+  let shown: Card | undefined;
   const text = h("div", { id: "prompt" });
-  const proceed = newAction(() => shown?.proceed());
+  const proceed = newAction(() => shown?.action?.run());
   const dismiss = newButton("dismiss", () => shown?.dismiss());
   const attributes = { class: "prompt", part: "prompt", role: "region", "aria-labelledby": "prompt", hidden: "" };
   const element = h("div", attributes, text, dismiss.element, proceed);
   return {
     element,
     /** Returns the texts that it shows. */
-    update(handover: Handover | undefined, t: Translate): string[] {
-      shown = handover;
-      const main = handover && textOf(handover, t);
-      const texts = main ? [main, handover.failed ? t("promptFailed") : ""] : [];
-      element.hidden = !main;
+    update(card: Card | undefined, t: Translate): string[] {
+      shown = card;
+      const texts = card?.texts ?? [];
+      element.hidden = !card;
       setParagraphs(text, texts);
-      setText(proceed, t(handover?.offer ? "continueHere" : "useHere"));
+      proceed.hidden = !card?.action;
+      setText(proceed, card?.action?.label ?? "");
       dismiss.update(true, t("dismiss"), "close");
       return texts;
     },

@@ -6,13 +6,17 @@
 
 import { h, newButton, setText } from "./dom.js";
 import type { Line } from "./line.js";
+import { newShelf } from "./memory.js";
 import type { Switchboard } from "./switchboard.js";
 import type { Translate } from "./texts.js";
 
-function openChannel(receive: (key: unknown) => void) {
+/** The silenced rings, for the pages that load later. */
+const shelf = newShelf<true>("localStorage", "silenced");
+
+function openChannel(receive: (key: string) => void) {
   try {
     const channel = new BroadcastChannel("ringfleet:silence");
-    channel.onmessage = ({ data }) => receive(data);
+    channel.onmessage = ({ data }) => receive(data as string);
     return channel;
   } catch {
     return undefined; // the browser has no channels, or denies them to this frame
@@ -21,17 +25,18 @@ function openChannel(receive: (key: unknown) => void) {
 
 export function newSilencer(changed: () => void) {
   /** The calls that have a tone. The key names the user, because the tabs of a site may belong to several users. */
-  let audible = new Map<unknown, Line>();
+  let audible = new Map<string, Line>();
   /** It is open only during a ring, because a message would evict a page from the back-forward cache. */
   let channel: BroadcastChannel | undefined;
 
-  const silence = (key: unknown) => {
+  const silence = (key: string) => {
     const line = audible.get(key);
     if (line) line.silenced = true;
     changed();
   };
   const button = newButton("silence", () => {
     for (const key of audible.keys()) {
+      shelf.set(key, true);
       channel?.postMessage(key);
       silence(key);
     }
@@ -45,6 +50,7 @@ export function newSilencer(changed: () => void) {
     update(board: Switchboard | undefined, t: Translate): string {
       const ringing = board?.lines.filter((line) => line.rings) ?? [];
       const keyOf = ({ call }: Line) => JSON.stringify([board?.client.user, call.id]);
+      for (const line of ringing) line.silenced ||= !!shelf.get(keyOf(line));
       audible = new Map(ringing.filter((line) => !line.silenced).map((line) => [keyOf(line), line]));
       if (ringing.length) channel ??= openChannel(silence);
       else {

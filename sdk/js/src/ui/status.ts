@@ -28,6 +28,24 @@ const failures: Partial<Record<FailureCode, TextKey>> = {
   LIMIT_EXCEEDED: "tooManyCalls",
 };
 
+/** The texts for the causes whose code would mislead. FORBIDDEN alone says that the callee is not allowed. */
+const causeTexts: Partial<Record<string, TextKey>> = {
+  PLACES_TAKEN: "tooManyCalls",
+  ADDRESS_RATE: "tooManyCalls",
+  NOBODY_TO_RING: "unreachable",
+  ENDED_BY_BACK_END: "ended",
+  CALL_FULL: "addFull",
+  ADDRESS: "failed",
+  GRANT_INVALID: "failed",
+  GROUPS_UNSUPPORTED: "failed",
+  NO_RELAY: "failed",
+  RELAY_UNSUPPORTED: "failed",
+  NOBODY_TO_TRANSFER: "failed",
+};
+
+const failureText = (code: string, cause = ""): TextKey =>
+  causeTexts[cause] ?? failures[code as FailureCode] ?? "failed";
+
 export const nameOf = (names: Names, { peer, peerName }: Pick<Call, "peer" | "peerName">): string =>
   names.of(peer, peerName);
 
@@ -70,16 +88,10 @@ export function memberStatus({ call, links }: Line, { user, state, held }: Membe
   return link && link.downMs > stalledMs ? "noMedia" : "connecting";
 }
 
-/** The texts about a failed add or transfer, by its cause or code. */
-const addFailures: Partial<Record<string, TextKey>> = {
-  ...failures,
-  REMOTE_OFFLINE: "addUnreachable",
-  REMOTE_NO_RESPONSE: "addNoAnswer",
-  EXPIRE: "addNoAnswer",
-  INVALID_ARGUMENT: "addInvalid",
+/** The texts for the causes that only an add or a transfer has. */
+const addCauseTexts: Partial<Record<string, TextKey>> = {
   GROUPS_UNSUPPORTED: "addUnsupported",
   ALREADY_MEMBER: "addPresent",
-  CALL_FULL: "addFull",
   MEMBER_REMOVED: "addRemoved",
   MEMBER_BUSY: "addBusy",
   NOT_RINGING: "addUnreachable",
@@ -91,7 +103,11 @@ export function failedAddText({ outcome, error, transfer }: NonNullable<Line["fa
     return outcome.response === "GROUPS_UNSUPPORTED" ? "addUnsupported" : "addDeclined";
   const { cause = "", code = "" } = Object(outcome ?? error) as Partial<RingfleetError>;
   if (transfer && cause === "GROUPS_UNSUPPORTED") return "transferUnsupported";
-  return addFailures[cause] ?? addFailures[code] ?? (transfer ? "transferFailed" : "addFailed");
+  const text = addCauseTexts[cause] ?? (code === "INVALID_ARGUMENT" ? "addInvalid" : failureText(code, cause));
+  // The call goes on, so the text must be about the user who was not reached.
+  if (text === "failed" || text === "ended") return transfer ? "transferFailed" : "addFailed";
+  if (text === "unreachable") return "addUnreachable";
+  return text === "noAnswer" ? "addNoAnswer" : text;
 }
 
 function outcomeText(outcome: Outcome, outgoing: boolean): TextKey {
@@ -101,14 +117,22 @@ function outcomeText(outcome: Outcome, outgoing: boolean): TextKey {
   if (outcome.reason === "CALLEE_BUSY") return outgoing ? "busy" : "missed";
   if (outcome.outcome === "refused") return "declined";
   if (outcome.outcome === "canceled") return outgoing ? "canceled" : "missed";
-  return outgoing || outcome.code === "ACCEPT_FAILURE" ? (failures[outcome.code] ?? "failed") : "missed";
+  return outgoing || outcome.code === "ACCEPT_FAILURE" ? failureText(outcome.code, outcome.cause) : "missed";
 }
 
 export const memberText = ({ outcome, state }: Invitation): TextKey =>
   outcome ? outcomeText(outcome, true) : state === "ringing" ? "ringing" : "calling";
 
+/** If all members of a team have one outcome, such as a refusal by the node, "No answer" would be wrong. */
+function teamText(team: readonly Invitation[]): TextKey {
+  const [first, ...others] = team.map(memberText);
+  const isCommon = team.every(({ outcome }) => outcome) && others.every((text) => text === first);
+  return isCommon ? first! : "noAnswer";
+}
+
 function endText(call: Call, { reason, by, moved, timeLimit, nobodyCame, noMedia }: CallEnd): TextKey {
-  if (teamOf(call).length) return by === "self" ? "canceled" : "noAnswer";
+  if (teamOf(call).length)
+    return by === "self" && call.outcome?.outcome === "canceled" ? "canceled" : teamText(teamOf(call));
   if (call.outcome!.outcome !== "accepted") return outcomeText(call.outcome!, call.direction === "outgoing");
   if (moved) return "moved";
   if (timeLimit) return "timeLimit";

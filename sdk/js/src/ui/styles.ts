@@ -4,6 +4,28 @@
  * @module
  */
 
+/**
+ * Returns the rules for a stage that is too low for a column of tools, in a panel that matches `condition`. The tools
+ * get a row of their own, or the end of the only row in a wide panel. The preview gets its own column. The stage keeps
+ * the height that its texts need, and the banners and notices scroll if they lack room.
+ */
+function crowded(condition: string, maxHeight: string) {
+  const stage = `.panel${condition} > .stage:not(.tiled)`;
+  return `
+@container (max-height: ${maxHeight}) {
+  ${stage} { grid-template: auto minmax(min-content, 1fr) / auto minmax(0, 1fr) auto; min-height: auto; }
+  ${stage} > .tools { grid-area: 1 / 1 / 2 / 4; grid-auto-flow: column; margin-bottom: .4em; }
+  ${stage} > .tile { grid-area: 2 / 2; }
+  ${stage} > .tile:not(.has-video) .name { font-size: 1.25em; }
+  ${stage} > .local-video { grid-area: 2 / 1; }
+  ${stage} > .has-video + .local-video { position: static; grid-area: 2 / 3; }
+}
+@container (max-height: ${maxHeight}) and (min-width: 30em) {
+  ${stage} { grid-template: 0 minmax(min-content, 1fr) / auto minmax(0, 1fr) auto auto; }
+  ${stage} > .tools { grid-area: 2 / 4; margin-block: 0; margin-inline-start: .5em; }
+}`;
+}
+
 const styles = `
 :host {
   --_background: var(--ringfleet-background, #141822);
@@ -112,11 +134,14 @@ svg {
 .has-screen + .local-video, .has-screen .remote-video { max-height: 16cqh; }
 .mirrored { scale: -1 1; }
 
+${crowded(":has(.banner, .adder, .notices > :not([hidden], :empty))", "48em")}
+${crowded("", "24em")}
+
 .gallery { display: contents; }
 .tiled {
   --_columns: var(--_narrow);
   position: relative; grid-template: 2.9em / repeat(var(--_columns), minmax(0, 1fr));
-  grid-auto-rows: minmax(0, 1fr); gap: .4em;
+  grid-auto-rows: minmax(0, 1fr); gap: .4em; min-height: 7em;
 }
 @container (orientation: landscape) { .tiled { --_columns: var(--_wide); } }
 .tiled > .tile { grid-column: 1 / -1; align-items: start; padding-inline-end: calc(var(--_tools) * 3.2em); text-align: start; }
@@ -165,6 +190,7 @@ button {
   display: grid; place-items: center; width: 3em; height: 3em;
   border: 1px solid transparent; border-radius: 2em; background: var(--_surface);
 }
+button[data-unseen] { pointer-events: none; }
 button:disabled { opacity: .4; pointer-events: none; }
 button:focus-visible:not(.allow-sound) .face, .allow-sound:focus-visible {
   outline: 2px solid var(--_text); outline-offset: 2px; box-shadow: 0 0 0 5px var(--_background);
@@ -189,8 +215,10 @@ button:focus-visible:not(.allow-sound) .face, .allow-sound:focus-visible {
 .tools { display: grid; gap: .5em; place-self: start end; font-size: .92em; }
 .tools :not(.highlighted) > .face { background: var(--_glass); }
 
+.notices { z-index: 1; display: flex; flex-direction: column; gap: .6em; min-height: 0; overflow-y: auto; }
+.notices:not(:has(> :not([hidden], :empty))) { display: none; }
 .notice {
-  z-index: 1; align-self: center; padding: .55em 1em;
+  flex: none; align-self: center; padding: .55em 1em;
   border-radius: 1.2em; background: var(--_surface); font-size: .875em;
 }
 .warning { display: flex; align-items: center; gap: .5em; padding-inline-start: .75em; text-align: start; }
@@ -202,14 +230,16 @@ button:focus-visible:not(.allow-sound) .face, .allow-sound:focus-visible {
 .silenced { margin-bottom: .5em; }
 .tools .silence > .face { background: var(--_surface); }
 .countdown { font-variant-numeric: tabular-nums; }
-.problem .action { flex: none; padding: .4em .8em; font-size: .93em; }
+.card { padding-block: .25em; padding-inline-end: .4em; }
+.card p { flex: 1; }
+.notice .action { flex: none; padding: .4em .8em; font-size: .93em; }
 .dismiss { font-size: .8em; }
 .allow-sound {
   flex-direction: row; align-self: center; gap: 0; margin-bottom: .5em; padding-inline: .3em 1.1em;
   border-radius: 2em; background: var(--_text); color: var(--_background); font-weight: 600;
 }
 .allow-sound .face { background: none; font-size: .85em; }
-.banners { display: grid; grid-template-columns: minmax(0, 1fr); gap: .4em; }
+.banners { display: grid; grid-template-columns: minmax(0, 1fr); gap: .4em; min-height: 0; overflow-y: auto; }
 .banner {
   display: flex; align-items: center; gap: .5em; padding: .6em; padding-inline-start: 1em;
   border-radius: 1.1em; background: var(--_surface); font-size: .875em; text-align: start;
@@ -226,7 +256,7 @@ button:focus-visible:not(.allow-sound) .face, .allow-sound:focus-visible {
   display: grid; gap: .8em; width: min(100%, 22em); max-height: calc(100cqh - 5em); padding: .5em 1em 1em;
   overflow-y: auto; border-radius: 1.2em; background: var(--_surface); box-shadow: 0 .4em 2em #0006; text-align: start;
 }
-.anchor:has(~ .notice:not([hidden], :empty)) .menu { max-height: calc(100cqh - 10em); }
+.anchor:has(~ .notices > :not([hidden], :empty)) .menu { max-height: calc(100cqh - 10em); }
 @container (max-width: 42em) and (orientation: portrait) {
   .panel:has(.menu) .has-video + .local-video { place-self: start; margin-top: 4em; }
 }
@@ -259,7 +289,9 @@ button:focus-visible:not(.allow-sound) .face, .allow-sound:focus-visible {
   display: grid; grid-template-columns: 1fr auto; align-items: center; gap: .8em; padding: 1em;
   border-radius: inherit; background: var(--_background); color: var(--_text); text-align: start;
 }
-.prompt p + p { color: var(--_warning); }
+.prompt p + p, .hint { color: var(--_warning); }
+.setup { grid-template-columns: minmax(0, 1fr); }
+.setup .menu { width: auto; max-height: calc(100dvh - 8em); margin: -.5em; padding: .5em; background: none; box-shadow: none; }
 .action {
   grid-column: 1 / -1; padding: .65em 1em; border: 1px solid transparent; border-radius: 2em;
   background: var(--_text); color: var(--_background); font-weight: 600;
@@ -286,8 +318,12 @@ button:focus-visible:not(.allow-sound) .face, .allow-sound:focus-visible {
 :host([small]) .controls button { flex: none; }
 :host([small]) .controls .face { width: 3em; font-size: 1em; }
 :host([small]) .controls .caption { position: absolute; clip-path: inset(50%); }
-:host([small]) :is(.notice, .allow-sound) { order: -1; width: 100%; border-radius: .8em; }
+:host([small]) :is(.notices, .notice, .allow-sound) { order: -1; width: 100%; border-radius: .8em; }
 
+@container (max-width: 21em) {
+  .problem:has(.action:not([hidden])) { flex-wrap: wrap; justify-content: end; }
+  .problem:has(.action:not([hidden])) p { flex: 1 80%; }
+}
 @container (max-width: 15em) {
   .stage, .controls, .allow-sound { font-size: .8em; }
   .notice, .banner, .adder, .menu { font-size: .72em; }
@@ -300,6 +336,10 @@ button:focus-visible:not(.allow-sound) .face, .allow-sound:focus-visible {
   .local-video { max-height: 19cqh; }
   .banner { flex-wrap: wrap; }
   .banner p { flex-basis: 100%; }
+}
+@container (max-height: 24em) { .stage > .tile .avatar { display: none; } }
+@container (max-height: 40em) {
+  .panel:has(.banner):has(.adder, .notices > :not([hidden], :empty)) .stage > .tile .avatar { display: none; }
 }
 @container (max-height: 19em) { .avatar { display: none; } }
 @media (prefers-reduced-motion: no-preference) {

@@ -5,6 +5,7 @@
  */
 
 import type { Call } from "../calls/call.js";
+import type { AddFrame } from "../wire/frames.js";
 import type { RingfleetError } from "../wire/outcome.js";
 import type { TextKey } from "./texts.js";
 
@@ -22,27 +23,46 @@ const finalFailures: Partial<Record<string, TextKey>> = {
   GROUPS_UNSUPPORTED: "takeBackUnsupported",
 };
 
+/** What the next page in the tab needs to offer the same. */
+export interface Transfer {
+  /** The user who rings, and that user's name. */
+  user: string;
+  name: string;
+  /** The other users of the call. */
+  members: string[];
+  /** When the ring has begun, by the wall clock. */
+  at: number;
+  add: AddFrame | undefined;
+}
+
 export class TakeBack {
   /** The status of the transferred call. */
   text: TextKey = "transferred";
   /** Until when the transferred call stays on the screen. */
-  private until = performance.now() + ringMs;
+  private until: number;
   /** Whether the node has answered that the other user's ring has stopped without an accept. */
   private succeeded = false;
 
-  /** `call` has been transferred to `user`. */
+  /** `send` is undefined on another device, because the node takes the request only from the transfer's device. */
   constructor(
-    private readonly call: Call,
-    private readonly user: string,
-  ) {}
+    readonly transfer: Transfer,
+    private readonly send: (() => Promise<void>) | undefined,
+  ) {
+    this.until = performance.now() + ringMs - Math.abs(Date.now() - transfer.at);
+  }
 
   get remainingMs(): number {
     return Math.max(this.until - performance.now(), 0);
   }
 
+  /** Whether the other user may still ring. */
+  get isOpen(): boolean {
+    const isUndecided = this.text === "transferred" || this.text === "takeBackFailed";
+    return isUndecided && this.remainingMs > 0;
+  }
+
   get offered(): boolean {
-    const mayTry = this.text === "transferred" || this.text === "takeBackFailed";
-    return mayTry && this.remainingMs > 0;
+    return this.isOpen && !!this.send;
   }
 
   /** Takes the transfer back. It never rejects. */
@@ -50,7 +70,7 @@ export class TakeBack {
     const offeredUntil = this.until;
     this.show("takingBack", waitMs);
     try {
-      await this.call.takeBack();
+      await this.send!();
       this.succeeded = true;
       this.show("takingBack", waitMs);
     } catch (error) {
@@ -78,7 +98,7 @@ export class TakeBack {
 
   private isReturn({ returned, peer }: Call): boolean {
     if (!this.remainingMs) return false;
-    return returned?.from === this.user && this.call.members.some(({ user }) => user === peer);
+    return returned?.from === this.transfer.user && this.transfer.members.includes(peer);
   }
 
   private show(text: TextKey, ms: number): void {

@@ -95,7 +95,7 @@ const groupTexts = {
   addUnsupported: "{name} cannot be added, because an app does not support group calls.",
   addPresent: "{name} is already in the call or invited.",
   addFull: "The call is full.",
-  addRemoved: "{name} was removed from this call.",
+  addRemoved: "{name} is not allowed in this call.",
   addInvalid: "“{name}” is not a user whom you can add.",
   addFailed: "{name} could not be added.",
 };
@@ -138,6 +138,7 @@ const deviceTexts = {
   camera: "Camera",
   defaultDevice: "System default",
   level: "Microphone level",
+  devicesUnlisted: "The browser lists your devices only while this page may use a microphone.",
   retry: "Try again",
   deviceFailed: "That device does not work, so the default device is used.",
   microphoneChanged: "Your microphone is now {name}",
@@ -164,6 +165,7 @@ const deviceTexts = {
 const pageTexts = {
   silence: "Silence the ring",
   silenced: "Silenced. You can still answer.",
+  missedFrom: "Missed call from {name}",
   minimize: "Minimize",
   restore: "Show the call",
   endsIn: "The call ends in {name}",

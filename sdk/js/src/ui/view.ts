@@ -8,19 +8,22 @@ import type { Call } from "../calls/call.js";
 import { isGroup, isSeated } from "../calls/members.js";
 import { newAdder, newTransferForm } from "./adder.js";
 import { newAttention } from "./attention.js";
+import { handoverCard, missedCard, transferCard } from "./cards.js";
 import { savedSetting } from "./choices.js";
+import { guardClicks } from "./clicks.js";
 import { newBanner, newCancelAdd, newControls } from "./controls.js";
 import type { Controls } from "./controls.js";
 import { h, newButton, setParagraphs, setText } from "./dom.js";
 import { manageFocus } from "./focus.js";
 import { newGallery } from "./gallery.js";
 import type { Line } from "./line.js";
-import { newMenu } from "./menu.js";
+import { newCallMenu } from "./menu.js";
 import { newNotices } from "./notices.js";
 import { newOverlay } from "./overlay.js";
 import { Player } from "./player.js";
 import type { Output } from "./player.js";
 import { newPrompt } from "./prompt.js";
+import { newSetupCard } from "./setup.js";
 import { newSilencer } from "./silencer.js";
 import {
   groupOf,
@@ -38,6 +41,7 @@ import {
 import type { ScreenState } from "./status.js";
 import { attachStyledRoot } from "./styles.js";
 import type { Switchboard } from "./switchboard.js";
+import { trapTab } from "./tab-trap.js";
 import { duration, embed } from "./texts.js";
 import type { Translate } from "./texts.js";
 import { newTile } from "./tile.js";
@@ -122,18 +126,15 @@ export function newView(host: HTMLElement & { pickUser?: UserPicker }, changed: 
   const mayAdd = () => !host.hasAttribute("no-add");
   const [adder, menu] = [h("div"), h("div", { class: "anchor" })];
   const showTransferForm = newList(adder, newTransferForm);
-  const [showAdder, showMenu] = [newList(adder, newAdder), newList(menu, newMenu)];
-  const resize = newButton("resize", () => {
-    front!.small = !front!.small;
-    front!.show(undefined);
-  });
+  const [showAdder, showMenu] = [newList(adder, newAdder), newList(menu, newCallMenu)];
+  const resize = newButton("resize", () => front!.resize(!front!.small));
 
   const flip = newButton("flip", () => front?.devices?.flip());
   const toggleFullScreen = () =>
     (isFullScreen() ? document.exitFullscreen() : panel.requestFullscreen()).catch(() => undefined);
   const fullScreen = newButton("full-screen", toggleFullScreen);
   const allowSound = newButton("allow-sound", changed); // every click in the panel unblocks the sound
-  const [notices, prompt] = [newNotices(), newPrompt()];
+  const [notices, prompt, setup] = [newNotices(), newPrompt(), newSetupCard()];
 
   const [banners, footer] = [h("div", { class: "banners" }), h("div", { class: "footer" })];
   const showBanners = newList(banners, (line, board) => newBanner(line, board, mayAdd));
@@ -152,19 +153,21 @@ export function newView(host: HTMLElement & { pickUser?: UserPicker }, changed: 
     stage,
     menu,
     adder,
-    ...notices.elements,
-    silencer.notice,
+    h("div", { class: "notices" }, ...notices.elements, silencer.notice),
     allowSound.element,
     footer,
   );
   panel.addEventListener("fullscreenchange", changed);
   panel.addEventListener("click", () => [tone, tile, gallery].forEach((part) => part.unblock()));
   const watchFocus = manageFocus(panel);
+  const watchTab = trapTab(panel);
+  const frames = [panel, prompt.element, setup.element];
+  const watchButtons = guardClicks(frames);
 
   // Screen readers announce only changes of a region that already exists, so these are outside of the hidden panel.
   const urgent = h("div", { class: "spoken", "aria-live": "assertive" });
   const polite = h("div", { class: "spoken", "aria-live": "polite" });
-  const content = [panel, prompt.element, urgent, polite];
+  const content = [...frames, urgent, polite];
   root.append(...content);
   const place = newOverlay(host, content, changed);
 
@@ -244,11 +247,20 @@ export function newView(host: HTMLElement & { pickUser?: UserPicker }, changed: 
     stage.style.setProperty("--_tools", `${tools.querySelectorAll("button:not([hidden])").length}`);
   };
 
+  const chooseCard = (board: Switchboard, t: Translate) => {
+    if (board.setup) return undefined;
+    const handover = front || host.hasAttribute("no-prompt") ? undefined : handoverCard(board, t);
+    const missed = host.hasAttribute("no-missed") ? undefined : missedCard(board, t);
+    return handover ?? transferCard(board, t) ?? missed;
+  };
+
   /** Returns the texts for a screen reader. */
   const drawNotices = (board: Switchboard | undefined, t: Translate) => {
-    const noticed = notices.update(front, board?.client.connection !== "reconnecting", t);
-    const prompted = prompt.update(front || host.hasAttribute("no-prompt") ? undefined : board?.handover, t);
-    host.toggleAttribute("prompt", prompted.length > 0);
+    const card = board && chooseCard(board, t);
+    const noticed = notices.update(front, board?.client.connection !== "reconnecting", front && card, t);
+    const prompted = prompt.update(front ? undefined : card, t);
+    setup.update(board?.setup, t);
+    host.toggleAttribute("prompt", prompted.length > 0 || !!board?.setup);
     const blocked = tone.blocked || tile.blocked() || gallery.blocked();
     allowSound.update(blocked, t("allowSound"), "sound");
     return [...noticed, ...prompted, blocked ? t("allowSound") : ""];
@@ -256,10 +268,11 @@ export function newView(host: HTMLElement & { pickUser?: UserPicker }, changed: 
 
   /** Returns the text for a screen reader. */
   const drawTone = (board: Switchboard | undefined, t: Translate) => {
+    const text = silencer.update(board, t);
     const pattern = board && patternOf(board);
     // During a call the user listens to the call's speaker, so the other tones go there.
     tone.play(pattern, pattern === "incoming" ? savedSetting("ringer") : (front?.devices?.current("speaker") ?? ""));
-    return silencer.update(board, t);
+    return text;
   };
 
   let wasPicking = false;
@@ -268,7 +281,7 @@ export function newView(host: HTMLElement & { pickUser?: UserPicker }, changed: 
     const picking = front?.form === "picker";
     const rises = needsUser || wasPicking;
     wasPicking = picking;
-    if (picking || [panel, prompt.element].every(({ hidden }) => hidden)) return place("lower");
+    if (picking || frames.every(({ hidden }) => hidden)) return place("lower");
     return place(rises ? "rise" : "stay");
   };
 
@@ -292,7 +305,7 @@ export function newView(host: HTMLElement & { pickUser?: UserPicker }, changed: 
     const reminded = lines.filter((line) => line.reminder.visible);
     showAttention(host.hasAttribute("no-notification") ? [] : [...ringing, ...reminded], t);
     const noticed = [...drawNotices(board, t), silenced];
-    const moved = drawLayer(front ? isNew || ringing.length > 0 : !!board?.handover.offer);
+    const moved = drawLayer(front ? isNew || ringing.length > 0 : !!(board?.handover.offer ?? board?.setup));
 
     // A live region that has just moved is new to a screen reader, so it gets its text at the next redraw.
     if (!moved || state === "idle") {
@@ -302,6 +315,8 @@ export function newView(host: HTMLElement & { pickUser?: UserPicker }, changed: 
       setParagraphs(polite, [...lines.filter((line) => !line.rings).map(summary), ...present, ...noticed]);
     }
     moveFocus(isNew && front ? (state === "calling" ? "by user" : "by caller") : undefined);
+    watchButtons(front?.call.key ?? "");
+    watchTab();
     return state;
   };
 }
