@@ -1,6 +1,7 @@
 /**
  * Random sessions of <ringfleet-call> and `connect`. After each step, screen/rules.ts compares the screens with the
- * tones that each page plays, and with the calls that have ended. SEED is the first seed, SESSIONS their number, and
+ * tones that each page plays, and with the calls that have ended. A person may reload at any step, and clicks
+ * whenever the screen has just changed by itself. SEED is the first seed, SESSIONS their number, and
  * STEPS the length of each. A failure is shortened for SHORTEN_S seconds. VERBOSE prints each step.
  */
 
@@ -33,7 +34,7 @@ const weights: [RegExp, number][] = [
   [/^(Accept|End and accept)$/, 10],
   [/^Connect with/, 10],
   [/^Take back/, 4],
-  [/^(Decline|Resume|Mute)$/, 3],
+  [/^(Decline|Resume|Mute|Silence the ring)$/, 3],
   [/^(Hang up|Transfer now)$/, 2],
   [/^(Ask first|Ring|Hold|Unmute|Cancel the call.*)$/, 1],
   [/^(Close|Dismiss)$/, 0.3],
@@ -54,6 +55,8 @@ function choicesOf({ name: who, sight, deadMicrophone }: Person, people: Person[
   });
   const idle = !sight.calls.length;
   const choices = [...buttons, ...toOthers("Call", idle ? 1 : who === withOwnScreen ? 0 : 0.5)];
+  // The app with its own screen does not take its calls back after a reload.
+  if (who !== withOwnScreen) choices.push([{ who, label: "reload" }, idle && !buttons.length ? 0.1 : 2]);
   if (deadMicrophone) choices.push([{ who, label: "microphone works" }, idle ? 0.2 : 5]);
   else if (idle) choices.push([{ who, label: "microphone dies" }, 0.4]);
   return choices;

@@ -24,7 +24,9 @@ export interface SeatOptions {
 }
 
 export interface SeenCall {
+  /** The key lasts while the page does, and the id from the ring on. */
   key: string;
+  id: string;
   state: string;
   rings: boolean;
   isFront: boolean;
@@ -34,6 +36,9 @@ export interface SeenCall {
   invited: string[];
   /** Whether this user has added one of those who ring. */
   adds: boolean;
+  /** Whether it is a call of two that this user has dialled, and whether it is a transfer that has come back. */
+  dialled: boolean;
+  returned: boolean;
 }
 
 /** What a person sees and hears. */
@@ -132,7 +137,7 @@ export async function takeSeat({ url, name, client: login, ownScreen, pitches }:
         const warnings = textsOf(".notice").filter((text) => /microphone/i.test(text));
         return {
           state: element.state,
-          texts: textsOf("#status, .banner p > span, .notice p"),
+          texts: textsOf("#status, .banner p > span, .notice p, .prompt p"),
           names: textsOf(".name, .banner bdi"),
           buttons: labels.concat(Object.keys(forms).filter((label) => labels.includes(forms[label]!))),
           connected: Object.fromEntries(connected()),
@@ -216,7 +221,8 @@ export async function takeSeat({ url, name, client: login, ownScreen, pitches }:
   const screen = ownScreen ? appScreen() : elementScreen();
   await client.login();
   const describe = (call: Call): SeenCall => ({
-    key: call.key,
+    key: `${performance.timeOrigin} ${call.key}`,
+    id: call.id,
     state: call.state,
     rings: call.direction === "incoming" && call.state === "ringing",
     isFront: call === screen.front(),
@@ -224,6 +230,8 @@ export async function takeSeat({ url, name, client: login, ownScreen, pitches }:
     seated: call.members.filter(isSeated).map(({ user }) => user),
     invited: call.members.filter(({ state }) => state === "ringing").map(({ user }) => user),
     adds: call.members.some(({ cancelable }) => cancelable),
+    dialled: call.direction === "outgoing" && !call.groupId,
+    returned: !!call.returned,
   });
   return {
     look: () => ({

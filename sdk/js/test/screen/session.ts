@@ -1,8 +1,10 @@
 /** One session of the search: four people in a browser context each, and the steps that they take. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Browser, JSHandle } from "playwright-core";
-import { endFaults, screenFaults } from "./rules.js";
+import type { Browser, JSHandle, Page } from "playwright-core";
+import { startLateClicks } from "./late-clicks.js";
+import type { LateClicker } from "./late-clicks.js";
+import { busyFaults, endFaults, reloadFaults, screenFaults } from "./rules.js";
 import type { Fault, Person, Step } from "./rules.js";
 import { takeSeat } from "./seat.js";
 import type { Seat } from "./seat.js";
@@ -10,6 +12,8 @@ import type { Seat } from "./seat.js";
 const pitches = { Ann: 400, Ben: 900, Cem: 1_500, Dee: 2_300 };
 /** The others have the element. */
 export const withOwnScreen = "Dee";
+/** The others get a new device id with each reload. */
+const withFixedDevice = "Ann";
 
 /** A step is over when nothing has changed for this time. */
 const quietMs = 300;
@@ -31,21 +35,29 @@ export async function startSession({ browser, site, url }: Stage, callWaiting: s
   const errors: string[] = [];
   const seats = new Map<Person, JSHandle<Seat>>();
   const pages = await Promise.all(Object.keys(pitches).map(() => browser.newPage({ reducedMotion: "reduce" })));
+  const clickers = new Map<string, JSHandle<LateClicker>>();
+  const sitDown = async (page: Page, name: string, id: string) => {
+    const device = name === withFixedDevice ? "desk" : undefined;
+    const client = { user: id, device, callWaiting: callWaiting.includes(name) };
+    clickers.set(name, await page.evaluateHandle(startLateClicks));
+    return page.evaluateHandle(takeSeat, { url, name, client, ownScreen: name === withOwnScreen, pitches });
+  };
   const people = await Promise.all(
     Object.keys(pitches).map(async (name, i) => {
       const [page, id] = [pages[i]!, `u_${number}f${i}`];
       page.on("pageerror", (error) => errors.push(`${name}: ${String(error)}`));
       await page.goto(site, { timeout: 120_000 });
-      const client = { user: id, callWaiting: callWaiting.includes(name) };
-      const seat = await page.evaluateHandle(takeSeat, {
-        url,
+      const seat = await sitDown(page, name, id);
+      const person: Person = {
         name,
-        client,
-        ownScreen: name === withOwnScreen,
-        pitches,
-      });
-      const sight = await seat.evaluate((own) => own.look());
-      const person: Person = { name, id, sight, deadMicrophone: false, mayGoUnnoticed: false, knows: new Set() };
+        id,
+        sight: await seat.evaluate((own) => own.look()),
+        deadMicrophone: false,
+        mayGoUnnoticed: false,
+        knows: new Set(),
+        silenced: new Set(),
+        transferredAt: 0,
+      };
       seats.set(person, seat);
       return person;
     }),
@@ -63,14 +75,40 @@ export async function startSession({ browser, site, url }: Stage, callWaiting: s
     sight.calls.some(({ state }) => ["sending", "accepting", "ending"].includes(state)) ||
     sight.texts.some((text) => /^(Connecting|Reconnecting|Transferring to|Taking|Waiting for the others)/.test(text));
 
-  /** Waits until the screens are right and at rest, and returns what stays wrong. */
-  const settle = async (ends: () => Fault[]): Promise<Fault[]> => {
+  const reload = async (person: Person) => {
+    const page = pages[people.indexOf(person)]!;
+    await page.reload({ timeout: 120_000 });
+    const seat = await sitDown(page, person.name, person.id);
+    await seat.evaluate((own, works) => own.setMicrophone(works), !person.deadMicrophone);
+    seats.set(person, seat);
+    person.knows.clear();
+    person.mayGoUnnoticed = true;
+  };
+
+  const press = async (person: Person, label: string, user: string | undefined) => {
+    const pause = (paused: boolean) => clickers.get(person.name)!.evaluate((own, on) => (own.paused = on), paused);
+    if (/^(Transfer now|Connect)/.test(label)) person.transferredAt = Date.now();
+    await pause(true);
+    const found = await seats.get(person)!.evaluate((own, args) => own.press(...args), [label, user] as const);
+    await pause(false);
+    if (found && label === "Silence the ring")
+      for (const { id, rings } of person.sight.calls) if (rings) person.silenced.add(id);
+    return found;
+  };
+
+  const lateClickFaults = async ({ name }: Person): Promise<Fault[]> => {
+    const texts = await clickers.get(name)!.evaluate((own) => own.faults.splice(0));
+    return texts.map((text) => ({ rule: "late click", text: `${name}: ${text}` }));
+  };
+
+  /** Waits until the screens are right and at rest, and returns what stays wrong. `owed` has what the step must cause. */
+  const settle = async (ends: () => Fault[], owed: () => Fault[]): Promise<Fault[]> => {
     const begin = Date.now();
     let [last, since] = ["", begin];
     for (;;) {
       await sleep(60);
       await Promise.all(people.map(look));
-      const faults = screenFaults(people);
+      const faults = [...screenFaults(people), ...owed()];
       for (const { name } of people.filter(isMoving)) faults.push({ rule: "rest", text: `${name} comes to no rest` });
       faults.push(...ends().filter(({ text }) => text.endsWith("no call")));
       if (faults.length || summary() !== last) {
@@ -92,6 +130,7 @@ export async function startSession({ browser, site, url }: Stage, callWaiting: s
       const actor = named(step.who)!;
       const seat = seats.get(actor)!;
       await Promise.all(people.map(look));
+      const { sight } = actor;
       const before = new Map(people.map((person) => [person, person.sight.calls]));
       for (const person of people) person.mayGoUnnoticed = person.sight.calls.some(({ talkMs }) => talkMs > greetingMs);
       if (step.label.startsWith("microphone")) {
@@ -99,13 +138,18 @@ export async function startSession({ browser, site, url }: Stage, callWaiting: s
         if (!works && actor.sight.calls.length) return undefined;
         actor.deadMicrophone = !works;
         await seat.evaluate((own, on) => own.setMicrophone(on), works);
-      } else {
+      } else if (step.label === "reload") await reload(actor);
+      else {
         const label = people.reduce((text, { name, id }) => text.replace(`<${name}>`, id), step.label);
-        const args = [label, named(step.whom)?.id] as const;
-        if (!(await seat.evaluate((own, [button, user]) => own.press(button, user), args))) return undefined;
+        if (!(await press(actor, label, named(step.whom)?.id))) return undefined;
       }
-      const faults = await settle(() => endFaults(step, before));
-      return [...errors.splice(0).map((text) => ({ rule: "exception", text })), ...faults];
+      const owed = () => {
+        if (step.label === "reload") return reloadFaults(actor, sight);
+        return step.label === "Call" ? busyFaults(actor, named(step.whom)) : [];
+      };
+      const faults = await settle(() => endFaults(step, before), owed);
+      const lateClicks = (await Promise.all(people.map(lateClickFaults))).flat();
+      return [...errors.splice(0).map((text) => ({ rule: "exception", text })), ...lateClicks, ...faults];
     },
   };
 }
