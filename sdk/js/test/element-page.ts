@@ -146,7 +146,7 @@ export const reaches = (page: Page, state: ScreenState) =>
 export const part = (page: Page, name: string) => page.locator(`[part=${name}]`);
 
 export const shows = (page: Page, text: string) =>
-  page.locator("[part=panel], [part=prompt]").getByText(text).first().waitFor();
+  page.locator("[part=panel], [part=prompt], [part=setup]").getByText(text).first().waitFor();
 
 /** Moves to a button with the Tab key, and presses Enter. */
 export async function press(page: Page, name: string): Promise<void> {

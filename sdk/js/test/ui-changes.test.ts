@@ -167,7 +167,7 @@ describe("the changing element", { concurrency: 2, timeout: 600_000 }, () => {
     await click(page, "Dismiss");
     await shows(page, "Missed call from fay");
     await page.evaluate(() => element.toggleAttribute("no-missed"));
-    await part(page, "prompt").first().waitFor({ state: "hidden" });
+    await part(page, "prompt").waitFor({ state: "hidden" });
     await page.evaluate(() => element.toggleAttribute("no-missed"));
     await dial(page, "fay", false);
     await shows(page, "fay");
@@ -185,6 +185,7 @@ describe("the changing element", { concurrency: 2, timeout: 600_000 }, () => {
     kim.call("jo", { ...patient, video: true });
     await click(page, "Accept");
     await uses(page, "video");
+    await page.evaluate(() => element.call!.reportMedia(true)); // the caller has no media
     leo.call("jo", { ...patient, video: true });
     await part(page, "banner").waitFor();
     for (const [width, height] of [
@@ -192,7 +193,7 @@ describe("the changing element", { concurrency: 2, timeout: 600_000 }, () => {
       [640, 320],
     ] as const) {
       await page.setViewportSize({ width, height });
-      await inspect(page, await page.evaluate(() => element.state), "cannot hear you", `crowded-${width}`);
+      await inspect(page, "connected", "cannot hear you", `crowded-${width}`);
     }
   });
 

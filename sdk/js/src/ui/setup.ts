@@ -12,7 +12,7 @@ import type { Translate } from "./texts.js";
 
 export function newSetupCard() {
   const hint = h("p", { class: "hint" });
-  const attributes = { class: "prompt setup", part: "prompt", role: "region", "aria-labelledby": "menu", hidden: "" };
+  const attributes = { class: "prompt setup", part: "setup", role: "region", "aria-labelledby": "menu", hidden: "" };
   const element = h("div", attributes, hint);
   let shown: Setup | undefined;
   let menu: ReturnType<typeof newMenu> | undefined;
