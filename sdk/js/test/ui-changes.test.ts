@@ -185,7 +185,6 @@ describe("the changing element", { concurrency: 2, timeout: 600_000 }, () => {
     kim.call("jo", { ...patient, video: true });
     await click(page, "Accept");
     await uses(page, "video");
-    await page.evaluate(() => element.call!.reportMedia(true)); // the caller has no media
     leo.call("jo", { ...patient, video: true });
     await part(page, "banner").waitFor();
     for (const [width, height] of [
@@ -193,7 +192,7 @@ describe("the changing element", { concurrency: 2, timeout: 600_000 }, () => {
       [640, 320],
     ] as const) {
       await page.setViewportSize({ width, height });
-      await inspect(page, "connected", "cannot hear you", `crowded-${width}`);
+      await inspect(page, "no-media", "cannot hear you", `crowded-${width}`);
     }
   });
 
