@@ -104,7 +104,13 @@ function onSubmit(form, action) {
 }
 
 onSubmit("login", login);
-onSubmit("dial", (peer) => callScreen.dial(peer, { video: true }));
+onSubmit("dial", (peer) => {
+  try {
+    callScreen.dial(peer, { video: true });
+  } catch (error) {
+    console.warn(error); // the call screen tells the user what is wrong with the id
+  }
+});
 $("pushes").onclick = () =>
   togglePushes()
     .catch((error) => notify(error.message))

@@ -270,6 +270,38 @@ describe("the element", { concurrency: 2, timeout: 600_000 }, () => {
     assert.ok(await page.getByRole("button", { name: "Turn camera off" }).isVisible());
   });
 
+  test("the manual's page says why an id cannot be called, trims it, and does not dial a partner again", async (t) => {
+    const [page, uwe] = await Promise.all([newPage(t, /callee must have|cannot invite itself/), caller(t, "uwe")]);
+    await page.goto(`${site}#tina`);
+    await holds(page, () => element.client!.connection === "connected");
+    const call = async (typed: string) => {
+      await page.getByLabel("User").fill(typed);
+      await page.locator("main button").dispatchEvent("click"); // on a phone, a call covers the button
+    };
+    const problems = {
+      "": "Enter the user",
+      " ": "Enter the user",
+      tina: "call yourself",
+      üwe: "“üwe” is not a valid",
+    };
+    for (const [typed, message] of Object.entries(problems)) {
+      await call(typed);
+      await part(page, "prompt").getByText(message).waitFor();
+      await press(page, "Dismiss");
+      await part(page, "prompt").getByText(message).waitFor({ state: "hidden" });
+    }
+
+    uwe.on("call", (incoming) => void incoming.accept());
+    await call("uwe ");
+    await holds(page, () => element.call?.state === "active");
+    const calls = () => page.evaluate(() => element.client!.calls.map(({ peer, held }) => ({ peer, held })));
+    await call("uwe");
+    assert.deepEqual(await calls(), [{ peer: "uwe", held: false }]);
+    await call("tina");
+    await shows(page, "call yourself");
+    assert.deepEqual(await calls(), [{ peer: "uwe", held: false }]);
+  });
+
   test("names stay text, texts and colours can be replaced, and each ending has its reason", async (t) => {
     const name = `<img src=x> $& ${"مكتب الاستقبال ".repeat(3)}`.trim();
     const [page, grace] = await Promise.all([open(t, "frank"), caller(t, "grace", name)]);

@@ -9,6 +9,7 @@ import { announceScreen } from "../calls/abilities.js";
 import type { Call, CallOptions } from "../calls/call.js";
 import { RingfleetError } from "../wire/outcome.js";
 import type { MediaSources } from "./capture.js";
+import { dial } from "./dial.js";
 import type { ScreenState } from "./status.js";
 import { Switchboard } from "./switchboard.js";
 import type { Screen } from "./switchboard.js";
@@ -104,12 +105,13 @@ export class RingfleetCallElement extends Base {
     return this.board?.front?.call;
   }
 
-  /** Calls a user or a team like `client.call`, and opens the devices. A call in progress is put on hold. */
+  /**
+   * Calls a user or a team like `client.call`, and opens the devices. A call in progress is put on hold. It ignores
+   * spaces around an id, and returns the call in progress if the user is already in it. For an id that cannot be called
+   * it shows a message, and throws.
+   */
   dial(user: string | readonly string[], options?: CallOptions): Call {
-    const board = this.boardFor("dial");
-    const call = board.client.call(user, options);
-    board.update(call);
-    return call;
+    return dial(this.boardFor("dial"), user, options);
   }
 
   /** Opens the menu "Devices", also outside of a call. Call it during a click, because it asks for the microphone. */

@@ -12,6 +12,7 @@ import { takeBackWith } from "../calls/take-back.js";
 import { RingfleetError } from "../wire/outcome.js";
 import type { MediaSources } from "./capture.js";
 import { Devices } from "./devices.js";
+import type { FailedDial } from "./dial.js";
 import { Handover } from "./handover.js";
 import { Line } from "./line.js";
 import { newShelf } from "./memory.js";
@@ -55,6 +56,8 @@ export class Switchboard {
   /** The transfer that the previous page in this tab has made. */
   earlierTransfer: TakeBack | undefined;
   setup: Setup | undefined;
+  /** It is shown until the user dismisses it or dials again, or until another call begins. */
+  failedDial: FailedDial | undefined;
   readonly missed = new MissedCalls();
   readonly handover: Handover;
   readonly names = new Names();
@@ -255,6 +258,7 @@ export class Switchboard {
     const line = new Line(call, this.names, () => this.update());
     const isAlone = this.lines.every(({ over }) => over);
     this.lines.push(line);
+    this.failedDial = undefined;
     this.ended = undefined;
     if (call.state !== "active") this.earlierTransfer = undefined; // an active call has come back from a reload
     void call.ended.then(() => {

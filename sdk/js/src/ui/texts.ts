@@ -175,6 +175,9 @@ const pageTexts = {
   useHere: "Use here",
   callWaits: "Your call with {name} is waiting for you.",
   continueHere: "Continue here",
+  dialEmpty: "Enter the user whom you want to call.",
+  dialSelf: "You cannot call yourself.",
+  dialInvalid: "“{name}” is not a valid user id.",
   promptFailed: "That did not work.",
 };
 

@@ -13,6 +13,7 @@ import { savedSetting } from "./choices.js";
 import { guardClicks } from "./clicks.js";
 import { newBanner, newCancelAdd, newControls } from "./controls.js";
 import type { Controls } from "./controls.js";
+import { dialCard } from "./dial.js";
 import { h, newButton, setParagraphs, setText } from "./dom.js";
 import { manageFocus } from "./focus.js";
 import { newGallery } from "./gallery.js";
@@ -251,7 +252,7 @@ export function newView(host: HTMLElement & { pickUser?: UserPicker }, changed: 
     if (board.setup) return undefined;
     const handover = front || host.hasAttribute("no-prompt") ? undefined : handoverCard(board, t);
     const missed = host.hasAttribute("no-missed") ? undefined : missedCard(board, t);
-    return handover ?? transferCard(board, t) ?? missed;
+    return dialCard(board, t) ?? handover ?? transferCard(board, t) ?? missed;
   };
 
   /** Returns the texts for a screen reader. */

@@ -54,11 +54,13 @@ export const repairText = (text: unknown, max: number): string => {
   return repaired;
 };
 
+/** Whether id has the form of a user id (docs/spec.md §1). */
+export const isId = (id: string): boolean => /^[ -~]{1,255}$/.test(id);
+
 /** Throws unless id has the form of a user id (docs/spec.md §1). */
 export const checkId = (name: string, id: unknown): void => {
   if (typeof id !== "string") throw invalid(`${name} must be a string, not ${describe(id)}`);
-  if (!/^[ -~]{1,255}$/.test(id))
-    throw invalid(`${name} must have 1 to 255 characters of printable ASCII, not ${JSON.stringify(id)}`);
+  if (!isId(id)) throw invalid(`${name} must have 1 to 255 characters of printable ASCII, not ${JSON.stringify(id)}`);
 };
 
 /** Throws unless id has the form of a device id (docs/spec.md §1). */
