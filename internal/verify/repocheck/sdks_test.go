@@ -20,7 +20,7 @@ func TestSDKMethodsAreInTheManual(t *testing.T) {
 		pages   []string
 		methods methodSet
 	}{
-		{[]string{"javascript", "web-element", "react-native"}, javaScriptMethods(t)},
+		{[]string{"javascript", "web-element", "react", "testing", "react-native"}, javaScriptMethods(t)},
 		{[]string{"swift"}, swiftMethods(t)},
 		{[]string{"kotlin"}, kotlinMethods(t)},
 		{[]string{"dart"}, dartMethods(t)},
