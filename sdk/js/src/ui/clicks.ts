@@ -9,6 +9,8 @@ import { focused } from "./focus.js";
 
 /** The time that a person needs to notice a change, and to stop a click. */
 const reactionMs = 500;
+/** A user who still clicks this long after a double click means the button that is there now. */
+const seriesMs = 1_000;
 /** After a smaller move no button is in the place of its neighbour. */
 const stillPx = 4;
 
@@ -51,14 +53,16 @@ export function guardClicks(parts: HTMLElement[]): (subject: string) => void {
   let lastClicked: HTMLElement | null = null;
   /** The next change of this button is the user's own, as from "Mute" to "Unmute". */
   let justClicked: HTMLElement | null = null;
+  let doubleClickAt = -Infinity;
   const [blockPointer, blockKeys] = [newMark("data-unseen"), newMark("data-unread")];
 
   const check = (event: MouseEvent) => {
     const button = (event.target as Element).closest("button");
     const clicks = event.detail; // 0 for a key
     const isEarly = button?.hasAttribute(clicks ? "data-unseen" : "data-unread");
+    if (clicks === 2) doubleClickAt = event.timeStamp;
     // The second half of a slow double click on Accept must not hit the button that has taken its place.
-    const isStray = clicks > 1 && button !== lastClicked;
+    const isStray = clicks > 1 && button !== lastClicked && event.timeStamp - doubleClickAt < seriesMs;
     if (isEarly || isStray) event.stopPropagation();
     else lastClicked = justClicked = button;
   };

@@ -27,6 +27,10 @@ export class Names {
     if (returned) this.note(returned.from, returned.fromName);
   }
 
+  clear(): void {
+    this.known.clear();
+  }
+
   /** Returns the name that a call gives the user, or else the last known name, or else the id. */
   of(user: string, given = ""): string {
     return given.trim() || (this.known.get(user) ?? user);

@@ -65,6 +65,8 @@ export class Switchboard {
   private selected: Line | undefined;
   /** The user whose missed calls and earlier transfer are shown. It is empty before a login and after a logout. */
   private user = "";
+  /** The user who has logged in last. A logout keeps it, because the screen still says how that user's call has ended. */
+  private lastUser = "";
   private endedTimer: ReturnType<typeof setTimeout> | undefined;
   private readonly known = new WeakSet<Call>();
   private readonly screens = new Set<Screen>();
@@ -235,10 +237,17 @@ export class Switchboard {
   private recall(user: string): void {
     if (user === this.user) return;
     this.user = user;
+    if (user && this.lastUser && user !== this.lastUser) this.forgetLastUser();
+    this.lastUser = user || this.lastUser;
     this.missed.open(user);
     const kept = transfers.get(user);
     const send = () => takeBackWith(this.client, kept?.transfer.add);
     this.earlierTransfer = kept && new TakeBack(kept.transfer, kept.device === this.client.device ? send : undefined);
+  }
+
+  private forgetLastUser(): void {
+    this.ended = this.failedDial = undefined;
+    this.names.clear();
   }
 
   private keepTransfer(): void {
