@@ -71,6 +71,40 @@ test("a call that rings while the client is away arrives with the reconnect", as
   assert.equal(client.calls[0]?.state, "ringing");
 });
 
+test("a call that waits for an offline peer logs no error", async () => {
+  const logged = mock.method(console, "error", () => undefined);
+  const { client, bob, idle } = await loggedIn();
+  await bob.disconnect();
+  const call = client.call("bob");
+  await idle();
+  await pass(30_000);
+  await idle();
+  assert.deepEqual([call.outcome?.reason, logged.mock.callCount()], ["CALLEE_OFFLINE", 0]);
+});
+
+test("a caller who stays away for the grace loses a call that rings, and a shorter absence is harmless", async () => {
+  const { client, disconnect, reconnect } = await loggedIn();
+  const call = client.call("bob", { expireMs: 300_000 });
+  await disconnect();
+  await pass(29_000);
+  await reconnect();
+  await pass(5_000);
+  assert.equal(call.state, "ringing");
+  await disconnect();
+  await pass(31_000);
+  await reconnect();
+  assert.deepEqual(call.outcome, { outcome: "canceled", reason: "CALLER_GONE" });
+});
+
+test("a call never rings at a client that stays away for 30 s", async () => {
+  const { client, bob, disconnect, reconnect } = await loggedIn();
+  await disconnect();
+  await bob.call();
+  await pass(31_000);
+  await reconnect();
+  assert.deepEqual([client.connection, client.calls, client.endedCall], ["connected", [], undefined]);
+});
+
 test("the same users can call again, also after a new login", async () => {
   const { client, bob, call } = await talking();
   await call.hangUp();

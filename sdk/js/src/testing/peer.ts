@@ -58,6 +58,8 @@ export interface Stage {
   readonly newId: () => string;
   readonly add: (id: string, call: ScriptedCall) => void;
   readonly isLoggedIn: () => boolean;
+  /** Whether the client has lost its connection, and has not logged in again. */
+  readonly isAway: () => boolean;
   readonly isBusy: () => boolean;
 }
 
@@ -106,6 +108,7 @@ export class ScriptedPeer implements Peer {
       const fixed = { caller: this.user, callerName, callerPicture, content, channelId, video };
       const { ring, talk } = this.newCall("remote", fixed);
       if (this.stage.isBusy()) ring.turnAway();
+      else if (this.stage.isAway()) ring.ringAfterReturn(expireMs);
       else ring.ring(expireMs);
       talk.changePeer({});
       ring.show();

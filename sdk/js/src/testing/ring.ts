@@ -15,6 +15,9 @@ export class Ring {
   private view: View = {};
   private timer: ReturnType<typeof setTimeout> | undefined;
   private deadline = 0;
+  private graceTimer: ReturnType<typeof setTimeout> | undefined;
+  /** Starts the ring of an invitation that has arrived while the client was away. */
+  private deliver: (() => void) | undefined;
 
   constructor(
     /** `local` if the client calls, and `remote` if it is called. */
@@ -49,6 +52,28 @@ export class Ring {
     this.after(ms, () => this.fail("EXPIRE", "EXPIRED"));
   }
 
+  /** The client is called while it is away. Unless it returns in time, it never learns of the invitation. */
+  ringAfterReturn(ms?: number): void {
+    this.enter("INVITATION_RECEIVED");
+    this.deliver = () => this.ring(ms);
+    this.after(timers.noResponseMs, () => {
+      this.fail("EXPIRE", "CALLEE_OFFLINE");
+      this.view.settled = true;
+    });
+  }
+
+  /** Follows the client's connection. A caller that stays away for the grace loses its invitation. */
+  setAway(away: boolean): void {
+    if (this.accepted !== undefined) return;
+    if (away) {
+      if (this.kind === "local") this.graceTimer ??= setTimeout(() => this.cancel("CALLER_GONE"), timers.graceMs);
+      return;
+    }
+    this.stopGrace();
+    this.deliver?.();
+    this.deliver = undefined;
+  }
+
   /** The peer accepts. The client's device has to confirm that. */
   acceptByPeer(response: string): void {
     this.enter("RECEIVED_BY_REMOTE", { response, confirmDevice: peerDevice });
@@ -66,16 +91,16 @@ export class Ring {
     this.view.settled = true;
   }
 
-  cancel(): void {
-    this.end("CANCELED", { reason: "REASON_CALLER_CANCELED" });
+  cancel(reason: "CALLER_CANCELED" | "CALLER_GONE" = "CALLER_CANCELED"): void {
+    this.end("CANCELED", { reason: `REASON_${reason}` });
   }
 
   /** Lets the time of the current state run out now. */
   timeOut: () => void = () => undefined;
 
   stop(): void {
-    clearTimeout(this.timer);
-    this.deadline = 0;
+    this.stopGrace();
+    this.stopDeadline();
   }
 
   /** Sends the current view. */
@@ -111,6 +136,16 @@ export class Ring {
     this.show();
   }
 
+  private stopDeadline(): void {
+    clearTimeout(this.timer);
+    this.deadline = 0;
+  }
+
+  private stopGrace(): void {
+    clearTimeout(this.graceTimer);
+    this.graceTimer = undefined;
+  }
+
   private frame(): ServerFrame {
     const remainingMs = this.deadline ? Math.max(this.deadline - Date.now(), 1) : undefined;
     return { [this.kind]: { ...this.fixed, ...this.view, remainingMs } };
@@ -125,7 +160,7 @@ export class Ring {
   }
 
   private enter(state: string, fields: View = {}): void {
-    this.stop();
+    this.stopDeadline();
     this.view = { state: this.nameOf(state), ...fields };
   }
 
@@ -143,6 +178,7 @@ export class Ring {
   }
 
   private end(state: string, fields: View): void {
+    this.stopGrace();
     this.enter(state, { ...fields, verdict: state === "ACCEPTED_BY_REMOTE" });
     this.accepted = state.startsWith("ACCEPTED");
     if (this.accepted) this.answered();

@@ -31,6 +31,7 @@ export function newScript(tokenUser: string): Script {
   const sends = new Map<string | undefined, Ring>();
   let callCount = 0;
   let loggedIn = false;
+  let isAway = false;
 
   const stage: Stage = {
     send: wire.send,
@@ -39,6 +40,7 @@ export function newScript(tokenUser: string): Script {
     newId: () => `${(++callCount).toString(32).padStart(25, "0")}0`,
     add: (id, call) => calls.set(id, call),
     isLoggedIn: () => loggedIn,
+    isAway: () => isAway,
     isBusy: () => Array.from(calls.values()).some((call) => isActive(call) && call.talk.leg?.busy),
   };
 
@@ -53,7 +55,11 @@ export function newScript(tokenUser: string): Script {
   const report = (word: Report) => callOf(word)?.ring.report(word);
 
   function setAway(away: boolean) {
-    for (const call of calls.values()) if (isActive(call)) call.talk.setAway(sideOf(call, "client"), away);
+    isAway = away;
+    for (const call of calls.values()) {
+      call.ring.setAway(away);
+      if (isActive(call)) call.talk.setAway(sideOf(call, "client"), away);
+    }
   }
 
   function endSession() {
@@ -94,7 +100,7 @@ export function newScript(tokenUser: string): Script {
   }
 
   function receive(frame: ClientFrame) {
-    const { accept, refuse, cancel, leg, callMessage } = frame;
+    const { accept, refuse, cancel, query, leg, callMessage } = frame;
     if (frame.ping) wire.send({ pong: { number: `${frame.ping.number}` } });
     else if (frame.login) login(frame.login);
     else if (frame.logout) logout();
@@ -103,6 +109,7 @@ export function newScript(tokenUser: string): Script {
     else if (accept) callOf(accept)?.ring.request("accept", accept);
     else if (refuse) callOf(refuse)?.ring.request("refuse", refuse);
     else if (cancel) callOf(cancel)?.ring.request("cancel", cancel);
+    else if (query) callOf(query)?.ring.answer(query);
     else if (leg) callOf(leg)?.talk.receiveLeg(leg);
     else if (callMessage) callOf(callMessage)?.talk.receiveMessage(callMessage);
     else {
