@@ -62,7 +62,7 @@ test("the snippets compile under strict", (t) => {
   // Declarations that the snippets leave to the app.
   const app = `
 declare function joinRoom(channelId?: string): void;
-declare function leaveRoom(): void;
+declare function leaveRoom(channelId?: string): void;
 declare function showRinging(...about: unknown[]): { readonly answer: Promise<boolean>; close(): void };
 declare function hideRinging(): void;
 declare function toast(text: string): void;

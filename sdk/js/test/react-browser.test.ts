@@ -59,9 +59,9 @@ test("it opens one microphone and one connection, mutes, and frees the microphon
 test("it opens no device while a call rings, plays each member of a group, and goes on after a reload", async (t) => {
   const [carol, dave, erin] = await Promise.all([openScreen(t, "carol", "dave"), open(t, "dave"), open(t, "erin")]);
   await dave.evaluate(() => void element.dial("carol", { video: true }));
-  await carol.getByRole("button", { name: "Answer dave" }).waitFor();
+  await carol.getByRole("button", { name: "Answer dave with camera" }).waitFor();
   assert.deepEqual(await trackStates(carol), []);
-  await press(carol, "Answer dave");
+  await press(carol, "Answer dave with camera");
   await plays(carol.locator("video"), 1);
 
   await dave.evaluate(() => void element.client!.calls[0]!.add("erin"));
