@@ -6,8 +6,9 @@ import { act, createElement, memo, StrictMode, useEffect } from "react";
 import { create } from "react-test-renderer";
 import type { ReactTestRenderer } from "react-test-renderer";
 import type { Call, Client, IncomingCall, Invitation } from "../src/index.js";
-import { useCall, useCalls, useInvitation, useRingfleet } from "../src/react.js";
+import { useCall, useCallMedia, useCalls, useInvitation, useRingfleet } from "../src/react.js";
 import { createInstance } from "../src/rtm.js";
+import { scriptedClient } from "../src/testing.js";
 import { FakeSocket, lasting, offer, settled, stopClock, takeOver, world } from "./fake.js";
 
 beforeEach(() => {
@@ -238,4 +239,31 @@ test("useCall follows the members of a group", async () => {
     await act(() => w.socket().say({ leg: { invitationId, legId, roster: { callId: "i", members } } }));
     assert.equal(tree.toJSON(), `carol ${state}`);
   }
+});
+
+test("only the call on the screen gets the user's media, and a hold by the app stays", async () => {
+  const { client, peer, idle } = scriptedClient({ callWaiting: true });
+  await client.login();
+  const Screen = () => useCallMedia(useCalls(client).call).problem;
+  await act(() => Promise.resolve(void create(createElement(StrictMode, null, createElement(Screen)))));
+  const heldAfter = async (step: () => unknown) => {
+    await act(async () => {
+      await step();
+      await idle();
+    });
+    return client.calls.flatMap((call) => (call.held ? call.peer : []));
+  };
+  const talkTo = (user: string) => () => {
+    client.call(user);
+    return peer(user).accept();
+  };
+  assert.deepEqual(await heldAfter(talkTo("bob")), []);
+  assert.deepEqual(await heldAfter(talkTo("carol")), ["bob"]);
+  assert.deepEqual(await heldAfter(talkTo("dave")), ["bob", "carol"]);
+  assert.deepEqual(await heldAfter(() => peer("carol").hangUp()), ["bob"]);
+  assert.deepEqual(await heldAfter(() => peer("dave").hangUp()), []);
+
+  assert.deepEqual(await heldAfter(() => client.calls[0]!.hold(true)), ["bob"]);
+  await heldAfter(() => client.call("erin"));
+  assert.deepEqual(await heldAfter(() => peer("erin").decline()), ["bob"]);
 });

@@ -133,7 +133,6 @@ test("each request that the script does not play fails, and says so", async () =
   const message = /ringfleet\/testing plays only calls of two users/;
   const requests = [
     () => call.transfer("carol"),
-    () => client.ongoingCalls(),
     () => client.online("bob"),
     () => client.missedCalls(),
     () => client.recentCalls(),
@@ -141,6 +140,7 @@ test("each request that the script does not play fails, and says so", async () =
     () => client.sendMessage("bob", "hello"),
   ];
   for (const request of requests) await assert.rejects(request, { code: "FORBIDDEN", message }, String(request));
+  assert.deepEqual(await client.ongoingCalls(), [], "the element asks for them at each login");
   assert.equal(logged.mock.callCount(), requests.length);
   for (const outcome of [await call.add("carol"), await client.call(["carol", "dave"]).answered]) {
     assert.ok(outcome.outcome === "failed");

@@ -164,8 +164,18 @@ describe("the changing element", { concurrency: 2, timeout: 600_000 }, () => {
     await reaches(page, "idle");
     await page.reload();
     await shows(page, "Missed call from hal");
+    const guarded = await page.getByRole("button", { name: "Dismiss" }).evaluateHandle((button) => {
+      const seen = { guard: false };
+      new MutationObserver(() => (seen.guard ||= button.hasAttribute("data-unseen"))).observe(button, {
+        attributes: true,
+      });
+      return seen;
+    });
+    await page.getByRole("button", { name: "Dismiss" }).hover();
+    await guarded.evaluate((seen) => (seen.guard = false));
     await click(page, "Dismiss");
     await shows(page, "Missed call from fay");
+    assert.ok(await guarded.evaluate((seen) => seen.guard), "a double click would dismiss the next caller, too");
     await page.evaluate(() => element.toggleAttribute("no-missed"));
     await part(page, "prompt").waitFor({ state: "hidden" });
     await page.evaluate(() => element.toggleAttribute("no-missed"));

@@ -12,6 +12,7 @@ import { rivalryOf } from "../calls/rivals.js";
 import { emitter } from "../platform/emitter.js";
 import { CallMedia } from "../ui/call-media.js";
 import type { TextKey } from "../ui/texts.js";
+import { takeTurn } from "./turns.js";
 
 /** Another user of a call, with the tracks that arrive from that user. */
 export interface MemberMedia extends Member {
@@ -70,15 +71,21 @@ function newStore(call: Call): MediaStore {
   const events = emitter<{ change: [] }>();
   let media: CallMedia | undefined;
   let state = noMedia;
+  let started = false;
+
+  const start = (media: CallMedia) => {
+    started = true;
+    takeTurn(call);
+    if (!hasWebRTC()) return;
+    void media.openDevices(navigator.mediaDevices);
+    media.connect();
+  };
 
   const update = () => {
     if (!media) return;
     const isTaken = !media.rings && !media.over;
     // A call that is accepted while no component shows it must not open a microphone that nobody can see or mute.
-    if (isTaken && !media.devices && events.has("change") && hasWebRTC()) {
-      void media.openDevices(navigator.mediaDevices);
-      media.connect();
-    }
+    if (isTaken && !started && events.has("change")) start(media);
     state = stateOf(media);
     events.emit("change");
   };

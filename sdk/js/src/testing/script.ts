@@ -105,6 +105,7 @@ export function newScript(tokenUser: string): Script {
     else if (frame.login) login(frame.login);
     else if (frame.logout) logout();
     else if (frame.send && !frame.send.group) send(frame.send);
+    else if (frame.queryCalls) wire.send({ ongoingCalls: { requestId: frame.queryCalls.requestId } });
     else if (frame.word) report(frame.word);
     else if (accept) callOf(accept)?.ring.request("accept", accept);
     else if (refuse) callOf(refuse)?.ring.request("refuse", refuse);

@@ -10,7 +10,6 @@ import type { ClientFrame, ServerFrame } from "../wire/frames.js";
 const requests: { [Kind in keyof ClientFrame]: [what: string, answer?: keyof ServerFrame] } = {
   send: ["a call to several users", "answer"],
   add: ["an add or a transfer", "addState"],
-  queryCalls: ["calls on other devices", "ongoingCalls"],
   queryPresence: ["who is online", "presence"],
   queryMissed: ["the call log", "missed"],
   queryHistory: ["the call log", "history"],

@@ -17,6 +17,8 @@ const stillPx = 4;
 interface Look {
   /** It differs whenever a press would do something else. */
   meaning: string;
+  /** The text of the notice or card that has the button. */
+  message: string | undefined;
   /** The distances from the lower left corner of the panel or card, so that scrolling the page changes nothing. */
   x: number;
   y: number;
@@ -28,7 +30,12 @@ function lookOf(button: HTMLElement, subject: string): Look | undefined {
   const frame = button.closest(".panel, .prompt")!.getBoundingClientRect();
   const label = button.getAttribute("aria-label") ?? button.textContent;
   const message = button.closest(".notice, .prompt")?.querySelector("p")?.textContent;
-  return { meaning: JSON.stringify([subject, label, message]), x: left - frame.left, y: frame.bottom - bottom };
+  return {
+    meaning: JSON.stringify([subject, label, message]),
+    message,
+    x: left - frame.left,
+    y: frame.bottom - bottom,
+  };
 }
 
 const hasMoved = (before: Look, now: Look) => Math.hypot(now.x - before.x, now.y - before.y) > stillPx;
@@ -73,8 +80,10 @@ export function guardClicks(parts: HTMLElement[]): (subject: string) => void {
     const buttons = parts.flatMap((part) => Array.from(part.querySelectorAll("button")));
     looks = new Map(buttons.map((button) => [button, lookOf(button, subject)]));
     for (const [button, now] of looks) {
-      if (!now || button === justClicked) continue;
       const before = earlier.get(button);
+      // The user has not read a message that a click on Dismiss has only just revealed.
+      const isOwnChange = button === justClicked && before?.message === now?.message;
+      if (!now || isOwnChange) continue;
       const isOther = before?.meaning !== now.meaning;
       if (!before || isOther || hasMoved(before, now)) blockPointer(button);
       // A key reaches another button only after the user has moved the focus there.
