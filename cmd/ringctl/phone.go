@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -114,7 +115,7 @@ func (h *handset) serve(lines <-chan string, sessionEnded <-chan error) error {
 	for {
 		select {
 		case <-h.ctx.Done():
-			return h.ctx.Err()
+			return cmp.Or(checkAccepted(h.ctx, dialed), h.ctx.Err())
 		case err := <-sessionEnded:
 			return err
 		case <-dialedEnded:
@@ -126,11 +127,25 @@ func (h *handset) serve(lines <-chan string, sessionEnded <-chan error) error {
 				continue
 			}
 			if !ok || word == "quit" {
-				return nil
+				return checkAccepted(h.ctx, dialed)
 			}
 			if err := h.runCommand(word, strings.TrimSpace(rest)); err != nil {
 				h.trace.printf("   %s", printable.Text(err.Error()))
 			}
 		}
 	}
+}
+
+// checkAccepted returns an error if the phone stops before the call of --call is accepted. dialed is nil without that
+// flag. It does not wait for the answer.
+func checkAccepted(ctx context.Context, dialed *phoneCall) error {
+	if dialed == nil {
+		return nil
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	cancel()
+	if answer, err := dialed.Answered(ctx); err != nil || !answer.Accepted() {
+		return errors.New("the call was not accepted before the phone stopped")
+	}
+	return nil
 }

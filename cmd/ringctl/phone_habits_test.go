@@ -138,3 +138,24 @@ func TestPhoneFailsUnlessItsCallIsAcceptedAndHungUp(t *testing.T) {
 		})
 	}
 }
+
+func TestAnInterruptedPhoneSucceedsOnlyIfItsCallWasAccepted(t *testing.T) {
+	withRobot(t, "--call alice", func(t *testing.T, bob *robot, alice *ringfleettest.Phone) {
+		alice.NextCall()
+		time.Sleep(time.Second)
+		bob.interrupt()
+		if err := <-bob.exited; err == nil || !strings.Contains(err.Error(), "not accepted") {
+			t.Errorf("during the ring the phone exits with %v", err)
+		}
+	})
+	withRobot(t, "--call alice", func(t *testing.T, bob *robot, alice *ringfleettest.Phone) {
+		if err := alice.NextCall().Accept(t.Context(), ""); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Second)
+		bob.interrupt()
+		if err := <-bob.exited; err != nil && !errors.Is(err, context.Canceled) {
+			t.Errorf("during the call the phone exits with %v", err)
+		}
+	})
+}
