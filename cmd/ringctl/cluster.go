@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"regexp"
 	"strings"
 	"time"
 
@@ -59,6 +60,9 @@ const (
 	olderDrain = "ringfleet: the node was drained; restart it to serve again"
 )
 
+// leaving matches the reasons of a node that sends its devices away. The gossip says so only a moment later.
+var leaving = regexp.MustCompile(`^ringfleet: the node is (draining|drained|not fully drained|shutting down)`)
+
 // stateOfMember says what a member does. It needs the member's own answer, because the gossip says "draining" even
 // after the drain, and "serving" even for a node that is cut off.
 func stateOfMember(member *apipb.Member, node *apipb.Node) string {
@@ -69,7 +73,7 @@ func stateOfMember(member *apipb.Member, node *apipb.Node) string {
 		return "serving"
 	case node.GetReason() == olderDrain:
 		return stateOfOlderDrain(node)
-	case member.GetLifecycle() == apipb.Lifecycle_LIFECYCLE_DRAINING:
+	case member.GetLifecycle() == apipb.Lifecycle_LIFECYCLE_DRAINING, leaving.MatchString(node.GetReason()):
 		state, _, _ := strings.Cut(node.GetReason(), ";") // advice follows the semicolon
 		return printable.Text(strings.TrimPrefix(state, "ringfleet: the node is "))
 	case member.GetLifecycle() == apipb.Lifecycle_LIFECYCLE_JOINING:

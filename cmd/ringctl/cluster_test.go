@@ -172,6 +172,18 @@ func TestClusterPrefersANodesOwnWordToTheGossip(t *testing.T) {
 	}
 }
 
+func TestClusterShowsADrainThatTheGossipLacks(t *testing.T) {
+	for _, state := range []string{
+		"draining, 2 calls left", "not fully drained, 1 call left", "shutting down, 0 calls left", "drained",
+	} {
+		node := &apipb.Node{Reason: "ringfleet: the node is " + state}
+		out := printCluster(t, oneMember{lifecycle: apipb.Lifecycle_LIFECYCLE_SERVING, node: node})
+		if !regexp.MustCompile(`\nb +`+state+` `).MatchString(out) || strings.Contains(out, "warning") {
+			t.Errorf("want the state %q and no warning in:\n%s", state, out)
+		}
+	}
+}
+
 func TestWhyIgnoresSpacesAroundWhatWasPasted(t *testing.T) {
 	withHelpDesk(t, false, ringfleet.Config{}, func(t *testing.T, d helpDesk) {
 		d.dial("bob")
