@@ -111,7 +111,14 @@ func (p *Phone) Talk(callee *Phone) (outgoing, incoming *client.Call) {
 		p.t.Fatalf("ringfleettest: %s calls %s: %v", p.User(), callee.User(), err)
 	}
 	for incoming == nil || incoming.ID() != outgoing.ID() { // earlier calls may wait for NextCall
-		incoming = callee.NextCall()
+		select {
+		case incoming = <-callee.rings:
+		case <-outgoing.Done():
+			answer, _ := outgoing.Answered(ctx)
+			p.t.Fatalf("ringfleettest: the call of %s to %s has ended without a ring: %+v", p.User(), callee.User(), answer)
+		case <-time.After(patience):
+			p.t.Fatalf("ringfleettest: Talk gets no ring at %s: does that login have OnCall?", callee.User())
+		}
 	}
 	if err := incoming.Accept(ctx, ""); err != nil {
 		p.t.Fatalf("ringfleettest: %s accepts: %v", callee.User(), err)

@@ -133,3 +133,14 @@ func TestMistakesFailTheTest(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) { wantFailure(t, want, test) })
 	}
 }
+
+func TestTalkSaysWhyACallDoesNotRing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		wantFailure(t, "CALLEE_BUSY", func(t testing.TB) {
+			node := ringfleettest.Start(t, ringfleet.Config{Authenticator: tokens{}})
+			bob := node.Login(login("bob"))
+			node.Login(login("alice")).Talk(bob)
+			node.Login(login("carol")).Talk(bob)
+		})
+	})
+}
