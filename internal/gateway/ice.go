@@ -20,13 +20,14 @@ func (g *Gateway) ice(ctx context.Context, user invitation.User) wire.Reply {
 	return wire.Reply{Body: wire.ICE(servers)}
 }
 
-// hasRelay reports whether a user's devices would get a TURN server now.
-func (g *Gateway) hasRelay(user invitation.User) bool {
+// hasRelay reports whether a user's devices would get a TURN server now. known is false if the TURN hook has failed.
+func (g *Gateway) hasRelay(user invitation.User) (has, known bool) {
 	if !g.hasICE() {
-		return false
+		return false, true
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), iceTimeout)
 	defer cancel()
-	servers, _ := g.ice(ctx, user).Body.(wire.ICE)
-	return invitation.ICEConfiguration(servers).HasTURN()
+	reply := g.ice(ctx, user)
+	servers, _ := reply.Body.(wire.ICE)
+	return invitation.ICEConfiguration(servers).HasTURN(), reply.Error == invitation.OK
 }

@@ -575,6 +575,15 @@ func TestEndCallsOfTheAPI(t *testing.T) {
 			e.expectHungUp(time.Second, in)
 		})
 	}
+	runEnding(t, "without the store, it succeeds if it finds the call of an id", func(e *ending) {
+		send(e)
+		in := <-e.bob.rings
+		e.must(in.Accept(e.t.Context(), ""))
+		e.wait(time.Minute)
+		e.must(e.closeStore())
+		e.expectResponse(e.endID("bob", in.ID()), 1, 0)
+		e.expectHungUp(time.Second, in)
+	})
 	runEnding(t, "without the store, it ends what it finds and asks for a repetition", func(e *ending) {
 		send(e)
 		in := <-e.bob.rings

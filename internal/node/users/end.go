@@ -65,6 +65,9 @@ func (u *Users) endAtAnyStage(ctx context.Context, r *apipb.EndCallsRequest) (*a
 		calls = append(calls, late...)
 	}
 	ofAPI, historyErr := u.callsOfAPI(ctx, user, end)
+	if found := len(calls) + len(stopped.canceled) + len(ofAPI); end.Tag == "" && found > 0 {
+		historyErr = nil // an id names only one call
+	}
 	u.endElsewhere(ctx, end.Text, slices.Concat(stopped.accepted, otherMembers(user, calls), ofAPI))
 
 	awaitCopy(ctx)

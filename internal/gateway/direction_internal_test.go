@@ -1,0 +1,21 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"testing"
+
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+func TestAFailingTURNHookKeepsNobodyOut(t *testing.T) {
+	t.Parallel()
+	g := new(Gateway)
+	g.config.FetchICE = func(context.Context, invitation.User) (invitation.ICEConfiguration, error) {
+		return invitation.ICEConfiguration{}, errors.New("the back end is down")
+	}
+	q := invitation.Question{Callee: "fay", Entering: true}
+	if g.entersWithoutRelay(&q, &invitation.Decision{RelayOnly: true}) {
+		t.Error("a member who returns is refused for good")
+	}
+}
