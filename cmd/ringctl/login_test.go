@@ -127,7 +127,7 @@ func TestCallsOfDirectoryUsers(t *testing.T) {
 	second := startPhone(t, timeout(t), "--target", url, "--json", "--user", app, "--token",
 		tokenFile(t, jwt.MapClaims{"sub": app}))
 	first.types("call " + app + " hello")
-	second.expect("invitation 1: " + pat + ` calls: "hello"`)
+	second.expect("call 1: " + pat + ` calls: "hello"`)
 	second.types("accept")
 	first.expect("[ACCEPTED_BY_REMOTE]")
 }

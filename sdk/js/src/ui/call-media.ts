@@ -18,7 +18,7 @@ import type { PeerMedia } from "./link.js";
 import { keyOf, newShelf } from "./memory.js";
 
 const reportAgainMs = 500;
-const cameras = newShelf<CameraChoice>("sessionStorage", "devices");
+const cameras = newShelf<CameraChoice>(() => sessionStorage, "devices");
 
 export class CallMedia {
   /** Undefined until the user has dialled or accepted. */

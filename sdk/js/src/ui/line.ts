@@ -16,7 +16,7 @@ import { TakeBack } from "./take-back.js";
 /** After this time without media, "reconnecting" would promise too much. */
 export const stalledMs = 15_000;
 
-const smallCalls = newShelf<boolean>("sessionStorage", "small");
+const smallCalls = newShelf<boolean>(() => sessionStorage, "small");
 
 export class Line extends CallMedia {
   /** The form that is open. `picker` is the app's own replacement for the field of a user. */

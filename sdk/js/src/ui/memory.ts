@@ -15,12 +15,15 @@ export interface Shelf<T> {
   set(key: string, value: T | undefined): void;
 }
 
-/** Only this tab reads `sessionStorage`. All tabs of the site read `localStorage`. */
-export function newShelf<T>(storage: "sessionStorage" | "localStorage", name: string): Shelf<T> {
+/**
+ * Only this tab reads `sessionStorage`. All tabs of the site read `localStorage`. The storage is a function, because
+ * even naming it throws in a browser that denies it.
+ */
+export function newShelf<T>(storage: () => Storage, name: string): Shelf<T> {
   const item = `ringfleet:${name}`;
   const read = () => {
     try {
-      return new Map(JSON.parse(window[storage].getItem(item) ?? "[]") as [string, T][]);
+      return new Map(JSON.parse(storage().getItem(item) ?? "[]") as [string, T][]);
     } catch {
       return new Map<string, T>();
     }
@@ -33,7 +36,7 @@ export function newShelf<T>(storage: "sessionStorage" | "localStorage", name: st
       values.delete(key);
       if (value !== undefined) values.set(key, value);
       try {
-        window[storage].setItem(item, JSON.stringify(Array.from(values).slice(-maxValues)));
+        storage().setItem(item, JSON.stringify(Array.from(values).slice(-maxValues)));
       } catch {
         // The value lasts until the page is left.
       }

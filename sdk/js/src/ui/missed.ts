@@ -14,7 +14,7 @@ export interface Missed {
 }
 
 const maxCallers = 20;
-const shelf = newShelf<Missed[]>("sessionStorage", "missed");
+const shelf = newShelf<Missed[]>(() => sessionStorage, "missed");
 
 export class MissedCalls {
   /** The newest comes first. */

@@ -11,7 +11,7 @@ import type { Switchboard } from "./switchboard.js";
 import type { Translate } from "./texts.js";
 
 /** The silenced rings, for the pages that load later. */
-const shelf = newShelf<true>("localStorage", "silenced");
+const shelf = newShelf<true>(() => localStorage, "silenced");
 
 function openChannel(receive: (key: string) => void) {
   try {

@@ -37,7 +37,7 @@ export interface Setup {
 }
 
 /** The last transfer of each user, while it may ring. */
-const transfers = newShelf<{ transfer: Transfer; device: string }>("sessionStorage", "transfers");
+const transfers = newShelf<{ transfer: Transfer; device: string }>(() => sessionStorage, "transfers");
 const boards = new WeakMap<Client, Switchboard>();
 const maxTimerMs = 2 ** 31 - 1;
 
