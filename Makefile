@@ -60,7 +60,7 @@ RACELESS = /(invitation|internal/core/(device|facts|home|protocol|session)|inter
 # These packages are slow under the detector, and FULL=1 adds them. The tools serve no calls. The tests
 # of the others compile and run SQLite, or overload whole nodes. internal/verify/e2e runs whole nodes without either.
 TOOLS = (loadtest|cmd|deploy|examples|internal/(command|load)|internal/verify/(conformance|fleet|repocheck))(/.*)?
-WITH_SQLITE = store(/.*)?|internal/storage(/sqlstore)?|internal/node(/calllog)?|internal/verify/(deliveries|stories|testdb)
+WITH_SQLITE = store(/.*)?|internal/storage(/sqlstore)?|internal/node(/calllog)?|internal/verify/(deliveries|embedded|stories|testdb)
 
 # -cpu 1: in Go 1.26 the timers of a synctest bubble share one state of the race detector, which crashes when two threads
 # fire them at once (compare go.dev/issue/78156). The detector finds races between goroutines of one thread, too.

@@ -94,11 +94,13 @@ func TestPhoneAnswersEachCall(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		bob.interrupt()
 		wantHangUp(t, call, 5*time.Second)
-		<-bob.exited
+		if err := <-bob.exited; err != nil && !errors.Is(err, context.Canceled) {
+			t.Errorf("the phone has exited with %v", err)
+		}
 		bob.wantOutput(t, "call 1: ended, because the other side knows only invitations",
 			`call 2: alice says "hello\nbob"`, "call 2: ended after 30s: HUNG_UP by self", "call 3: ended after 5s")
 		if strings.Contains(bob.out.String(), "webrtc") {
-			t.Errorf("the phone shows signalling:\n%s", &bob.out)
+			t.Errorf("the phone shows signaling:\n%s", &bob.out)
 		}
 	})
 }

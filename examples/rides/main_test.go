@@ -129,9 +129,9 @@ func TestCallsInProgress(t *testing.T) {
 
 func TestTheBillWithTheHigherRankWins(t *testing.T) {
 	db := newDatabase()
-	id := db.begin("rider-1", "driver-1")
+	id := db.begin("rider-2", "driver-2")
 	for _, rank := range []int64{1, 3, 3, 2} {
-		db.keepBill(events.Bill{ID: "a", Rank: rank, User: "rider-1", TalkMs: 1000 * rank, Tag: id})
+		db.keepBill(events.Bill{ID: "a", Rank: rank, User: "rider-2", TalkMs: 1000 * rank, Tag: id})
 	}
 	if got := db.talkTime(id); got != 3*time.Second {
 		t.Errorf("the talk time is %v", got)

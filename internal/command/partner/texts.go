@@ -24,7 +24,7 @@ func WithoutMedia(call *client.Call) {
 	})
 }
 
-// Texts yields the messages of a call until its end. It skips the WebRTC signalling of the SDKs.
+// Texts yields the messages of a call until its end. It skips the WebRTC signaling of the SDKs.
 func Texts(ctx context.Context, call *client.Call) iter.Seq[client.Message] {
 	return func(yield func(client.Message) bool) {
 		for m := range call.Messages(ctx) {
