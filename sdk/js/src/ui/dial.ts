@@ -8,16 +8,10 @@ import type { Call, CallOptions } from "../calls/call.js";
 import { isSeated } from "../calls/members.js";
 import { isId } from "../wire/check.js";
 import type { Card } from "./cards.js";
-import type { Switchboard } from "./switchboard.js";
-import type { TextKey, Translate } from "./texts.js";
+import type { FailedDial, Switchboard } from "./switchboard.js";
+import type { Translate } from "./texts.js";
 
 type Callee = string | readonly string[];
-
-/** The user whom a person has tried to dial, and the text that says why that is impossible. */
-export interface FailedDial {
-  user: string;
-  text: TextKey;
-}
 
 /** A value of a wrong type stays as it is, because `client.call` has the error for it. */
 function trim<T>(callee: T): T {

@@ -12,7 +12,6 @@ import { takeBackWith } from "../calls/take-back.js";
 import { RingfleetError } from "../wire/outcome.js";
 import type { MediaSources } from "./capture.js";
 import { Devices } from "./devices.js";
-import type { FailedDial } from "./dial.js";
 import { Handover } from "./handover.js";
 import { Line } from "./line.js";
 import { newShelf } from "./memory.js";
@@ -22,6 +21,7 @@ import { MuteReminder } from "./reminder.js";
 import { nameOf, statusOf } from "./status.js";
 import { TakeBack } from "./take-back.js";
 import type { Transfer } from "./take-back.js";
+import type { TextKey } from "./texts.js";
 
 export interface Screen {
   changed(): void;
@@ -40,6 +40,12 @@ export interface Setup {
 const transfers = newShelf<{ transfer: Transfer; device: string }>(() => sessionStorage, "transfers");
 const boards = new WeakMap<Client, Switchboard>();
 const maxTimerMs = 2 ** 31 - 1;
+
+/** The user whom a person has tried to dial, and the text that says why that is impossible. */
+export interface FailedDial {
+  user: string;
+  text: TextKey;
+}
 
 /** Whether `first` can be transferred to the user whom this user has dialled in `second`. */
 function canConnect({ call: first }: Line, { call: second }: Line) {
