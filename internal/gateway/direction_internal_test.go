@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"context"
-	"errors"
 	"testing"
 
 	"github.com/ringfleet/ringfleet/invitation"
@@ -12,7 +11,7 @@ func TestAFailingTURNHookKeepsNobodyOut(t *testing.T) {
 	t.Parallel()
 	g := new(Gateway)
 	g.config.FetchICE = func(context.Context, invitation.User) (invitation.ICEConfiguration, error) {
-		return invitation.ICEConfiguration{}, errors.New("the back end is down")
+		return invitation.ICEConfiguration{}, nil // the result of ice.Servers.Fetch while its hook is down
 	}
 	q := invitation.Question{Callee: "fay", Entering: true}
 	if g.entersWithoutRelay(&q, &invitation.Decision{RelayOnly: true}) {

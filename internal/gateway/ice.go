@@ -20,14 +20,14 @@ func (g *Gateway) ice(ctx context.Context, user invitation.User) wire.Reply {
 	return wire.Reply{Body: wire.ICE(servers)}
 }
 
-// hasRelay reports whether a user's devices would get a TURN server now. known is false if the TURN hook has failed.
+// hasRelay reports whether a user's devices would get a TURN server now. Its absence is not known for certain on
+// a node with a TURN hook, because a hook that fails only leaves its servers out.
 func (g *Gateway) hasRelay(user invitation.User) (has, known bool) {
 	if !g.hasICE() {
 		return false, true
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), iceTimeout)
 	defer cancel()
-	reply := g.ice(ctx, user)
-	servers, _ := reply.Body.(wire.ICE)
-	return invitation.ICEConfiguration(servers).HasTURN(), reply.Error == invitation.OK
+	servers, _ := g.ice(ctx, user).Body.(wire.ICE)
+	return invitation.ICEConfiguration(servers).HasTURN(), g.config.FetchICE == nil
 }

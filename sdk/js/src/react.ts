@@ -32,7 +32,7 @@ export interface CallsState {
   readonly connection: ConnectionState;
   /** The calls that ring here, the oldest first. */
   readonly ringing: readonly IncomingCall[];
-  /** The call in progress: the newest one that the user has made or accepted, until it has ended. */
+  /** The call in progress: the last one that the user has made or accepted. A call on hold comes after the others. */
   readonly call: Call | undefined;
   /** All calls that have not ended, the oldest first. */
   readonly calls: readonly Call[];
@@ -61,10 +61,17 @@ const rings = (call: Call): call is IncomingCall => call.direction === "incoming
 const isTaken = (call: Call) =>
   call.direction === "outgoing" || call.invitation.state === "accepting" || call.invitation.state === "accepted";
 
-/** A newer call that an accept has canceled must not hide the accepted call. */
+/** Numbers the calls in the order of their dial or accept, which may differ from the order of their rings. */
+const takenAs = new WeakMap<Call, number>();
+let takenCount = 0;
+
+/** Neither a newer call that an accept has canceled, nor a call on hold, may hide the call in which the user talks. */
 function inProgress(calls: readonly Call[]) {
   const taken = calls.filter(isTaken);
-  return taken.filter(({ state }) => state !== "ending").pop() ?? taken.pop();
+  for (const call of taken) if (!takenAs.has(call)) takenAs.set(call, ++takenCount);
+  taken.sort((a, b) => takenAs.get(a)! - takenAs.get(b)!);
+  const lasting = taken.filter(({ state }) => state !== "ending");
+  return lasting.filter(({ held }) => !held).pop() ?? lasting.pop() ?? taken.pop();
 }
 
 /** Returns a value, and renders again when it has changed. */

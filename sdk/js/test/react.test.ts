@@ -242,7 +242,7 @@ test("useCall follows the members of a group", async () => {
 });
 
 test("only the call on the screen gets the user's media, and a hold by the app stays", async () => {
-  const { client, peer, idle } = scriptedClient({ callWaiting: true });
+  const { client, peer, idle } = scriptedClient();
   await client.login();
   const Screen = () => useCallMedia(useCalls(client).call).problem;
   await act(() => Promise.resolve(void create(createElement(StrictMode, null, createElement(Screen)))));
@@ -266,4 +266,34 @@ test("only the call on the screen gets the user's media, and a hold by the app s
   assert.deepEqual(await heldAfter(() => client.calls[0]!.hold(true)), ["bob"]);
   await heldAfter(() => client.call("erin"));
   assert.deepEqual(await heldAfter(() => peer("erin").decline()), ["bob"]);
+});
+
+test("the screen has the call that the user has accepted or resumed last", async () => {
+  const { client, peer, idle } = scriptedClient({ callWaiting: true });
+  await client.login();
+  function Screen() {
+    const { call } = useCalls(client);
+    useCallMedia(call);
+    return call?.peer;
+  }
+  let tree!: ReactTestRenderer;
+  const shownAfter = async (step: () => unknown) => {
+    await act(async () => {
+      await step();
+      await idle();
+    });
+    return tree.toJSON();
+  };
+  await shownAfter(() => (tree = create(createElement(Screen))));
+  await shownAfter(() => peer("bob").call());
+  await shownAfter(() => peer("carol").call());
+  const [bob, carol] = client.calls as [IncomingCall, IncomingCall];
+  assert.equal(await shownAfter(() => carol.accept()), "carol");
+  assert.equal(await shownAfter(() => bob.accept()), "bob");
+  assert.deepEqual([bob.held, carol.held], [false, true]);
+  const switchToCarol = () => {
+    bob.hold(true);
+    carol.hold(false);
+  };
+  assert.equal(await shownAfter(switchToCarol), "carol");
 });

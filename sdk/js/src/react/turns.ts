@@ -18,6 +18,7 @@ const othersWithMedia = (call: Call) =>
 /** Holds the client's other calls. When this call is over, the newest of them goes on. */
 export function takeTurn(call: Call): void {
   withMedia.add(call);
+  rivalryOf(call).holdable = true;
   if (!call.held) holdOthers(call);
   const unlisten = call.on("change", () => {
     if (!call.held) waiting.delete(call); // the app has resumed it
