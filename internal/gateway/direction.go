@@ -78,22 +78,21 @@ func (g *Gateway) cannotDirect(caller invitation.User, d *invitation.Decision) *
 		return &invitation.Refusal{Message: "ring, names and relay_only from may-invite need this release on all nodes"}
 	case d.Address != nil && !d.Address.Valid():
 		return &invitation.Refusal{Message: "the ring from may-invite is invalid: want at most 128 valid user ids"}
-	case d.RelayOnly:
-		if has, _ := g.hasRelay(caller); !has {
-			return invitation.NoRelay.Refusal()
-		}
+	case d.RelayOnly && !g.hasRelay(caller):
+		return invitation.NoRelay.Refusal()
 	}
 	return nil
 }
 
 // entersWithoutRelay reports whether a user would enter a call with a demand for a relay that the node does not have.
-// That user could get no media. A failing TURN hook keeps nobody out, because a refusal is final, and the device asks
-// for the servers again.
+// That user could get no media. A node with a TURN hook keeps nobody out, because the hook may only be down, and a
+// refusal is final.
 func (g *Gateway) entersWithoutRelay(q *invitation.Question, d *invitation.Decision) bool {
 	if !q.Entering || !d.RelayOnly {
 		return false
 	}
-	if has, known := g.hasRelay(q.Callee); has || !known {
+	hasTURNHook := g.config.FetchICE != nil
+	if hasTURNHook || g.hasRelay(q.Callee) {
 		return false
 	}
 	g.sampledLog.Log(slog.LevelWarn, "direction", "join refused: "+invitation.NoRelay.Refusal().Text())

@@ -20,14 +20,13 @@ func (g *Gateway) ice(ctx context.Context, user invitation.User) wire.Reply {
 	return wire.Reply{Body: wire.ICE(servers)}
 }
 
-// hasRelay reports whether a user's devices would get a TURN server now. Its absence is not known for certain on
-// a node with a TURN hook, because a hook that fails only leaves its servers out.
-func (g *Gateway) hasRelay(user invitation.User) (has, known bool) {
+// hasRelay reports whether a user's devices would get a TURN server now.
+func (g *Gateway) hasRelay(user invitation.User) bool {
 	if !g.hasICE() {
-		return false, true
+		return false
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), iceTimeout)
 	defer cancel()
 	servers, _ := g.ice(ctx, user).Body.(wire.ICE)
-	return invitation.ICEConfiguration(servers).HasTURN(), g.config.FetchICE == nil
+	return invitation.ICEConfiguration(servers).HasTURN()
 }

@@ -7,7 +7,10 @@
 import type { Call } from "./call.js";
 
 interface Rivalry {
-  /** The element or the hook for React can hold this call. So once it is answered, the answer of another call does not end it. */
+  /**
+   * The element or `useCallMedia` can hold this call. So once it is answered, the answer of another call does not
+   * end it.
+   */
   holdable?: boolean;
   /** Returns the calls of this user that the accept of this call would end. */
   endedByAccept?: () => Call[];
