@@ -105,6 +105,11 @@ func (l *socket) Request(ctx context.Context, body wire.RequestBody) (wire.Reply
 		return nil, fmt.Errorf("client: presence of %d users: the node accepts %d: %w", len(q.Users), limit,
 			invitation.InvalidArgument)
 	}
+	if _, ok := body.(wire.ICEQuery); ok {
+		if servers, ok := l.takeICE(); ok {
+			return servers, nil
+		}
+	}
 	reply, err := l.query(ctx, body)
 	if err != nil {
 		return nil, err

@@ -2,7 +2,6 @@ package client
 
 import (
 	"bufio"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -49,9 +48,11 @@ type socket struct {
 	renewal   renewal
 
 	info atomic.Pointer[wire.Info] // nil before the Welcome
+	ice  atomic.Pointer[keptICE]   // nil: no servers have come with a ring
 
 	mu          sync.Mutex
-	out         []byte // frames to be written
+	out         []byte           // frames to be written
+	texts       protocol.Bundler // the frame that follows out
 	spareBuffer []byte
 	writing     bool
 	closed      bool
@@ -59,8 +60,6 @@ type socket struct {
 
 	queries queries
 }
-
-var errWriteQueueFull = errors.New("client: the write queue is full: the node does not read")
 
 func newSocket(carrier *WebSocket, conn net.Conn, early *bufio.Reader, receiver wire.Receiver) *socket {
 	l := &socket{
@@ -74,112 +73,6 @@ func newSocket(carrier *WebSocket, conn net.Conn, early *bufio.Reader, receiver 
 	}
 	l.reader = bufio.NewReaderSize(source, readBuffer)
 	return l
-}
-
-// Say implements [wire.Link].
-func (l *socket) Say(up protocol.Up) error {
-	return l.sendFrame(wire.ClientFrame{Up: up})
-}
-
-// payloads are buffers to encode into.
-var payloads = sync.Pool{New: func() any { return new([]byte) }}
-
-func (l *socket) sendFrame(f wire.ClientFrame) error {
-	b := payloads.Get().(*[]byte)
-	defer payloads.Put(b)
-	payload, err := wire.EncodeUp((*b)[:0], l.codec, f)
-	if err != nil {
-		return fmt.Errorf("client: %w", err)
-	}
-	if cap(payload) <= keptBuffer {
-		*b = payload
-	}
-	op := ws.OpBinary
-	if l.codec.Text() {
-		op = ws.OpText
-	}
-	return l.write(op, payload)
-}
-
-// write queues one frame and starts flush if needed. It masks the payload in place.
-func (l *socket) write(op ws.OpCode, payload []byte) error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	switch {
-	case l.writeErr != nil:
-		return l.writeErr
-	case l.closed:
-		return net.ErrClosed
-	case len(l.out)+len(payload) > maxUnwritten:
-		return errWriteQueueFull
-	}
-	l.queue(op, payload)
-	return nil
-}
-
-func (l *socket) queue(op ws.OpCode, payload []byte) {
-	mask := ws.NewMask()
-	ws.Cipher(payload, mask, 0)
-	l.out = append(appendHeader(l.out, op, mask, len(payload)), payload...)
-	if !l.writing {
-		l.writing = true
-		go l.flush()
-	}
-}
-
-// appendHeader appends the header of an unfragmented, masked frame of n bytes (RFC 6455 §5.2).
-func appendHeader(b []byte, op ws.OpCode, mask [4]byte, n int) []byte {
-	const fin, masked = 0x80, 0x80
-	b = append(b, fin|byte(op))
-	switch {
-	case n < 126:
-		b = append(b, masked|byte(n))
-	case n < 1<<16:
-		b = binary.BigEndian.AppendUint16(append(b, masked|126), uint16(n))
-	default:
-		b = binary.BigEndian.AppendUint64(append(b, masked|127), uint64(n))
-	}
-	return append(b, mask[:]...)
-}
-
-// flush writes the queued frames, several in one write, and closes the connection after the last one. It runs in a
-// goroutine that exists only while there is something to write.
-func (l *socket) flush() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for len(l.out) > 0 && l.writeErr == nil {
-		batch, timeout := l.out, writeTimeout
-		l.out, l.spareBuffer = l.spareBuffer, nil
-		if l.closed {
-			timeout = closeTimeout
-		}
-		l.mu.Unlock()
-		l.conn.SetWriteDeadline(time.Now().Add(timeout)) // if this fails, the write fails too
-		_, err := l.conn.Write(batch)
-		l.mu.Lock()
-		if cap(batch) <= keptBuffer {
-			l.spareBuffer = batch[:0]
-		}
-		if err != nil {
-			l.writeErr = fmt.Errorf("client: write: %w", err)
-		}
-	}
-	l.writing = false
-	if l.closed || l.writeErr != nil {
-		l.conn.Close() // the reading goroutine reports the loss to the client
-	}
-}
-
-// Close implements [wire.Link]. It does not wait: queued frames are still written.
-func (l *socket) Close() error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.closed {
-		return nil
-	}
-	l.closed = true
-	l.queue(ws.OpClose, ws.NewCloseFrameBody(ws.StatusNormalClosure, ""))
-	return nil
 }
 
 // read handles the node's frames until the connection is lost.
@@ -298,6 +191,8 @@ func (l *socket) received(message []byte) error {
 		return &EndError{End: invitation.EndUnauthorized, Refusal: invitation.TokenOtherUser.Refusal()}
 	case frame.Token != nil:
 		l.receiveTokenState(*frame.Token)
+	case frame.Reply != nil && frame.Reply.ID == 0:
+		l.keepICE(frame.Reply)
 	case frame.Reply != nil:
 		l.receiveQueryAnswer(frame.Reply)
 	case frame.Heartbeat: // not requested by this client

@@ -134,6 +134,7 @@ func (s *WebSocket) Dial(ctx context.Context, login invitation.Login, receiver R
 // logIn gets a token, opens a socket, and sends the login on it.
 func (s *WebSocket) logIn(ctx context.Context, login invitation.Login, open func() (*socket, error)) (Link, error) {
 	frame := &wire.Login{Login: login, MinVersion: wire.ProtocolVersion, MaxVersion: wire.ProtocolVersion}
+	frame.Takes = wire.Takes{Bundles: true, ICE: true}
 	token, conn := s.tokenOf(login.User), connectionOf(ctx)
 	builtAt := time.Now().Add(-conn.loginAge())
 	if token != nil {

@@ -51,6 +51,8 @@ const (
 	FeatureEndCalls
 	// FeatureDirections says that the member keeps the address, the names and the demand for the relay of a call.
 	FeatureDirections
+	// FeatureBundles says that the member takes several texts of a call in one message.
+	FeatureBundles
 
 	endOfFeatures
 )

@@ -42,14 +42,15 @@ const (
 type Config struct {
 	// URLs name the servers, for example stun:example.com, turn:example.com?transport=tcp and turns:example.com:443.
 	URLs []string
-	// Secret returns the secret of the TURN servers in URLs. It is called for each credential, so it can be rotated.
+	// Secret returns the secret of the TURN servers in URLs. It is called for each credential, so it can be rotated. It
+	// must not block, because a ring waits for it.
 	Secret func() []byte
 	// TTL is for how long a credential can open a relay. 0: DefaultTTL.
 	TTL time.Duration
 	// RelayOnly asks the devices to send all media through a TURN server.
 	RelayOnly bool
 	// Fixed returns further servers with their credentials, such as from [ParseFixedServers]. Every user can keep these
-	// credentials. It is called for each query, so they can be rotated.
+	// credentials. It is called for each call, so they can be rotated. It must not block either.
 	Fixed func() []invitation.ICEServer
 	// Hook adds the servers that a back end names for a user. Only [Servers.Fetch] uses it. An answer without a lifetime
 	// is taken to last for TTL.

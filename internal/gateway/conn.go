@@ -37,7 +37,8 @@ type conn struct {
 	tls  *polledTLS // nil: fd carries no TLS
 	fd   int32
 
-	byHost bool // the program has authenticated the user, so no token can extend the login
+	byHost bool       // the program has authenticated the user, so no token can extend the login
+	takes  wire.Takes // set before the backend knows of the connection, then constant
 
 	// Only the reader uses these fields.
 	codec       wire.Codec
@@ -101,6 +102,12 @@ func (c *conn) deliver(down protocol.Down) {
 		c.finish(*down.Ending, "")
 		return
 	}
+	if isBundle(down.Talk) && !c.takes.Bundles {
+		for single := range down.Talk.Message.Singles() {
+			c.deliver(protocol.Down{Talk: &protocol.Talk{Message: &single}})
+		}
+		return
+	}
 	f := wire.ServerFrame{Down: down, Time: c.g.config.WallClock()}
 	if down.Welcome != nil {
 		c.welcome()
@@ -134,7 +141,7 @@ func (c *conn) send(f wire.ServerFrame) {
 	if f.Down.Answer != nil {
 		c.g.answered(c.id, f.Down.Answer)
 	}
-	slow, err := c.enqueue(f)
+	slow, err := c.enqueue(f, c.iceFor(&f.Down))
 	if err != nil {
 		c.g.sampledLog.Log(slog.LevelError, "encode", "cannot encode a frame", slog.Uint64("conn", c.id),
 			slog.Any("error", err))
@@ -145,8 +152,8 @@ func (c *conn) send(f wire.ServerFrame) {
 	}
 }
 
-// enqueue queues a frame, and reports whether the queue is full.
-func (c *conn) enqueue(f wire.ServerFrame) (slow bool, err error) {
+// enqueue queues a frame, and reports whether the queue is full. ice is the result of iceFor.
+func (c *conn) enqueue(f wire.ServerFrame, ice *wire.Reply) (slow bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closing || c.dead {
@@ -158,6 +165,7 @@ func (c *conn) enqueue(f wire.ServerFrame) (slow bool, err error) {
 	if c.mustWaitLocked(&f) {
 		return c.addBacklogLocked(&f) || c.queueFullLocked(), nil
 	}
+	c.appendICELocked(ice)
 	if err := c.appendFrame(f); err != nil {
 		return false, err
 	}

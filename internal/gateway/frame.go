@@ -115,6 +115,7 @@ type buffer struct {
 	frames int  // in b, while it waits to be written
 	sent   int  // bytes of b that are written
 	sealed bool // b has TLS records
+	hasICE bool // b has ICE servers that the device has not asked for
 }
 
 // frameCount returns the number of frames that wait. b may be nil.

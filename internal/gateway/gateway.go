@@ -198,6 +198,8 @@ func (c *conn) welcomeInfo() *wire.Info {
 		TokenRemaining: left,
 		MissedSeen:     g.config.Missed != nil && g.config.MarkSeen != nil,
 		DeletesCalls:   g.config.DeleteCalls != nil,
+		ICEWithRings:   g.hasICEAtHand(),
+		TakesBundles:   true,
 		MaxPresence:    maxPresence,
 		Heartbeat:      heartbeat,
 		Busy:           true,

@@ -3,11 +3,44 @@ package gateway
 import (
 	"context"
 
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 func (g *Gateway) hasICE() bool { return g.config.ICE != nil || g.config.FetchICE != nil }
+
+// hasICEAtHand reports whether the gateway can name the servers without waiting for a back end.
+func (g *Gateway) hasICEAtHand() bool { return g.config.ICE != nil && g.config.FetchICE == nil }
+
+// iceFor returns the servers that go before a frame, so that the device need not ask for them. It returns nil unless
+// the frame begins a call.
+func (c *conn) iceFor(down *protocol.Down) (ice *wire.Reply) {
+	if !beginsCall(down) || !c.takes.ICE || !c.g.hasICEAtHand() {
+		return nil
+	}
+	c.g.recoverHooks(func() { ice = &wire.Reply{Body: wire.ICE(c.g.config.ICE(c.user))} })
+	return ice
+}
+
+// beginsCall reports whether a frame rings the device, or tells it that its invitation was sent.
+func beginsCall(down *protocol.Down) bool {
+	if a := down.Answer; a != nil {
+		return a.Request == protocol.Send && a.Error == invitation.OK && !a.ID.IsZero()
+	}
+	return down.Notice != nil && down.Notice.Remote == invitation.RemoteInvitationReceived
+}
+
+// appendICELocked queues the result of iceFor. One such frame is enough for all rings of a write, and a device that
+// reads slowly gets none. A device without servers asks for them.
+func (c *conn) appendICELocked(ice *wire.Reply) {
+	if ice == nil || c.stalled || c.out != nil && c.out.hasICE {
+		return
+	}
+	if c.appendFrame(wire.ServerFrame{Reply: ice}) == nil { // the query reports servers that cannot be encoded
+		c.out.hasICE = true
+	}
+}
 
 func (g *Gateway) ice(ctx context.Context, user invitation.User) wire.Reply {
 	if g.config.FetchICE == nil {

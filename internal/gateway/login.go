@@ -191,7 +191,7 @@ func (c *conn) attach(l *wire.Login) *rejection {
 	login := l.Login
 	login.User = c.user
 	c.mu.Lock()
-	c.heartbeat = l.Heartbeat
+	c.heartbeat, c.takes = l.Heartbeat, l.Takes
 	c.mu.Unlock()
 	if err := c.callAttach(login); err != nil {
 		return c.g.refusedAttach(err)

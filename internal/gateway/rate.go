@@ -23,7 +23,7 @@ func (o *owedAcks) add(down *protocol.Down, limit int) {
 	count := &o.texts
 	if n := down.Notice; n != nil && n.Remote == invitation.RemoteInvitationReceived {
 		count = &o.rings
-	} else if _, isText := textOf(down.Talk); !isText {
+	} else if !hasText(down.Talk) {
 		return
 	}
 	if int(*count) < min(limit, math.MaxUint16) {

@@ -28,18 +28,23 @@ func (g *Gateway) maxMessage() int {
 	return min(invitation.MaxMessage, (g.config.MaxFrame-messageOverhead)/2)
 }
 
-// textOf returns the text of a message for another device, and whether t is such a message.
-func textOf(t *protocol.Talk) (text string, ok bool) {
+// hasText reports whether t has a text for another device.
+func hasText(t *protocol.Talk) bool {
+	return t != nil && (t.Peer != nil || t.Message != nil && !isAck(t))
+}
+
+// isBundle reports whether t has several texts.
+func isBundle(t *protocol.Talk) bool { return t != nil && t.Message != nil && len(t.Message.More) > 0 }
+
+// framesOf returns how many frames t counts as for the rate of a connection.
+func framesOf(t *protocol.Talk) int {
 	switch {
-	case t == nil:
-	case t.Message != nil && t.Message.Seq != 0:
-		return t.Message.Text, true
 	case t.Message != nil:
-		return t.Message.EarlyOffer, t.Message.EarlyOffer != ""
+		return t.Message.Frames()
 	case t.Peer != nil:
-		return t.Peer.Text, true
+		return protocol.MessageFrames(t.Peer.Text)
 	}
-	return "", false
+	return 1
 }
 
 // droppable reports whether t may be dropped when the device reads slowly, because senders repeat their messages. So a
@@ -49,9 +54,9 @@ func droppable(t *protocol.Talk) bool { return t != nil && t.View == nil && t.Er
 // talk checks a Talk of a device and passes it to the backend. hooks is the number of the connection's messages that
 // wait for MayInvite, and maxHooks is the limit of that number.
 func (g *Gateway) talk(c talker, user invitation.User, t *protocol.Talk, hooks *atomic.Int32, maxHooks int32) {
-	if m := t.Message; m != nil { // only the field that textOf returns is checked
+	if m := t.Message; m != nil { // a message has either numbered texts or an early offer
 		if m.Seq == 0 {
-			m.Text = ""
+			m.Text, m.More = "", nil
 		} else {
 			m.EarlyOffer = ""
 		}
@@ -82,13 +87,16 @@ func (g *Gateway) talk(c talker, user invitation.User, t *protocol.Talk, hooks *
 
 // checkMessage returns why a message is rejected; its Error is OK if it is not.
 func (g *Gateway) checkMessage(user invitation.User, t *protocol.Talk) protocol.Answer {
-	text, _ := textOf(t)
 	switch limit := g.maxMessage(); {
 	case t.Peer != nil && !g.config.PeerMessages:
 		return protocol.Answer{Error: invitation.Forbidden, Refusal: invitation.PeerMessagesOff.Refusal()}
 	case t.Peer != nil && (!t.Peer.Peer.Valid() || t.Peer.Peer == user):
 		return protocol.Answer{Error: invitation.InvalidArgument, Refusal: invitation.MessagePeer.Refusal()}
-	case !protocol.ValidMessage(text, limit):
+	case t.Message != nil && len(t.Message.More) >= protocol.MaxBundle:
+		return protocol.Answer{Error: invitation.InvalidArgument, Refusal: &invitation.Refusal{
+			Cause: invitation.MessageText, Message: fmt.Sprintf("the message has more than %d texts", protocol.MaxBundle),
+		}}
+	case t.Message != nil && !t.Message.Valid(limit), t.Peer != nil && !protocol.ValidMessage(t.Peer.Text, limit):
 		return protocol.Answer{Error: invitation.InvalidArgument, Refusal: &invitation.Refusal{
 			Cause:   invitation.MessageText,
 			Message: fmt.Sprintf("the message has more than %d bytes, is not UTF-8 or has U+0000", limit),
@@ -135,12 +143,11 @@ func messageError(t *protocol.Talk, why protocol.Answer) protocol.Down {
 	return protocol.Down{Talk: &protocol.Talk{Error: e}}
 }
 
-// talk handles a Talk from a WebSocket. over is the time by which the frame exceeds the rate limit. A long text counts
-// as several frames, which bounds the bytes that a connection can make nodes carry.
+// talk handles a Talk from a WebSocket. over is the time by which the frame exceeds the rate limit. A long text or a
+// bundle counts as several frames, which bounds the bytes that a connection can make nodes carry.
 func (c *conn) talk(t *protocol.Talk, over time.Duration) {
-	text, isText := textOf(t)
 	if over > 0 && t.Leg == nil {
-		if isText {
+		if hasText(t) {
 			c.rejectMessage(t, protocol.Answer{
 				Error: invitation.LimitExceeded, RetryAfter: over, Refusal: invitation.FrameRate.Refusal(),
 			})
@@ -151,7 +158,7 @@ func (c *conn) talk(t *protocol.Talk, over time.Duration) {
 		c.holdAck(t)
 		return
 	}
-	if more := min(protocol.MessageFrames(text)-1, c.g.config.FrameBurst/2); more > 0 {
+	if more := min(framesOf(t)-1, c.g.config.FrameBurst/2); more > 0 {
 		c.frames.Overdraw(time.Duration(c.g.now()), more, c.frameLimit())
 	}
 	c.g.talk(c, c.user, t, &c.pendingHooks, maxPendingHooks)

@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"github.com/ringfleet/ringfleet/cluster"
 	"time"
 
 	"github.com/ringfleet/ringfleet/actors/homes"
@@ -56,8 +57,17 @@ func (n *Node) decideCall(c *call.Check, done func(call.Verdict)) {
 
 // sendCall sends an envelope to another node, unless that node has left. The homes and devices resend lost messages.
 func (n *Node) sendCall(e *call.Envelope) {
-	if node := e.To.Node.Name(); n.peers.Has(node) {
+	node := e.To.Node.Name()
+	if !n.peers.Has(node) {
+		return
+	}
+	isBundle := e.Text != nil && len(e.Text.More) > 0
+	if !isBundle || n.peers.Supports(node, cluster.FeatureBundles) {
 		_ = n.peers.Send(node, peerwire.KindCall, e)
+		return
+	}
+	for _, single := range e.Unbundle() {
+		_ = n.peers.Send(node, peerwire.KindCall, single)
 	}
 }
 

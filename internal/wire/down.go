@@ -84,6 +84,7 @@ func welcomeMessage(f ServerFrame) *clientpb.Welcome {
 	m.MaxMissedCalls = f.Info.MaxMissed
 	m.MissedSeen = f.Info.MissedSeen
 	m.DeletesCalls = f.Info.DeletesCalls
+	m.IceWithRings, m.TakesBundles = f.Info.ICEWithRings, f.Info.TakesBundles
 	m.Ice = f.Info.ICE
 	m.History = f.Info.History
 	m.DoNotDisturb = f.Info.DoNotDisturb
@@ -209,6 +210,8 @@ func welcomeFrame(m *clientpb.Welcome) ServerFrame {
 			MaxMissed:      m.GetMaxMissedCalls(),
 			MissedSeen:     m.GetMissedSeen(),
 			DeletesCalls:   m.GetDeletesCalls(),
+			ICEWithRings:   m.GetIceWithRings(),
+			TakesBundles:   m.GetTakesBundles(),
 			History:        m.GetHistory(),
 			OngoingCalls:   m.GetMaxAbsenceMs() != 0,
 			Adds:           m.GetAdds(),

@@ -123,7 +123,7 @@ func wordIsUTF8(m *clientpb.Word) bool {
 }
 
 func callMessageIsUTF8(m *clientpb.CallMessage) bool {
-	return allUTF8(m.GetInvitationId(), m.GetText(), m.GetPeer(), m.GetEarlyOffer())
+	return allUTF8(m.GetInvitationId(), m.GetText(), m.GetPeer(), m.GetEarlyOffer()) && allUTF8(m.GetMoreTexts()...)
 }
 
 func answerIsUTF8(m *clientpb.Answer) bool {

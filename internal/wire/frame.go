@@ -26,6 +26,13 @@ type Login struct {
 	MinVersion uint32 // the protocol versions the device speaks, see [Negotiate]
 	MaxVersion uint32
 	Heartbeat  bool // the device wants Heartbeat frames
+	Takes      Takes
+}
+
+// Takes says which optional frames a device can read.
+type Takes struct {
+	Bundles bool // [protocol.CallMessage.More]
+	ICE     bool // an [ICE] reply that it has not asked for, before a ring
 }
 
 // ServerFrame is one frame from a node. Either a field of Down is set, or one of the fields from Pong onward.
@@ -84,6 +91,10 @@ type Info struct {
 	Adds bool
 	// ICE means that the node answers an [ICEQuery].
 	ICE bool
+	// ICEWithRings means that the node follows [Takes.ICE].
+	ICEWithRings bool
+	// TakesBundles means that the node reads [protocol.CallMessage.More].
+	TakesBundles bool
 	// DoNotDisturb means that the node knows the request [DoNotDisturb].
 	DoNotDisturb bool
 	// MaxMessage is the largest [protocol.MessageSize] of a text for another device. It is 0 if the node relays no

@@ -228,7 +228,7 @@ func parseLegView(m *clientpb.LegView) (*protocol.LegView, error) {
 // fillCallMessage sets all fields of to. id is the text form of m.ID.
 func fillCallMessage(to *clientpb.CallMessage, m *protocol.CallMessage, id string) {
 	to.InvitationId, to.PeerLegId, to.Peer = id, m.PeerLegID, string(m.Peer)
-	to.Seq, to.Ack, to.Text = m.Seq, m.Ack, m.Text
+	to.Seq, to.Ack, to.Text, to.MoreTexts = m.Seq, m.Ack, m.Text, m.More
 	to.AckMayWait, to.EarlyOffer = m.AckMayWait, m.EarlyOffer
 }
 
@@ -238,7 +238,7 @@ func readCallMessage(m *clientpb.CallMessage, to *protocol.CallMessage) error {
 		return badFrame("call message of a malformed invitation id")
 	}
 	*to = protocol.CallMessage{
-		ID: id, PeerLegID: m.GetPeerLegId(), Seq: m.GetSeq(), Ack: m.GetAck(), Text: m.GetText(),
+		ID: id, PeerLegID: m.GetPeerLegId(), Seq: m.GetSeq(), Ack: m.GetAck(), Text: m.GetText(), More: m.GetMoreTexts(),
 		Peer: invitation.User(m.GetPeer()), AckMayWait: m.GetAckMayWait(), EarlyOffer: m.GetEarlyOffer(),
 	}
 	return nil

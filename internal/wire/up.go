@@ -188,6 +188,7 @@ func loginFrame(m *clientpb.Login) (ClientFrame, error) {
 		MinVersion: m.GetMinVersion(),
 		MaxVersion: m.GetMaxVersion(),
 		Heartbeat:  m.GetHeartbeat(),
+		Takes:      Takes{Bundles: m.GetTakesBundles(), ICE: m.GetTakesIce()},
 	}
 	for _, w := range m.GetWords() {
 		if w.GetWord() == nil {
@@ -327,6 +328,8 @@ func loginMessage(l *Login) (*clientpb.Login, error) {
 		MissedWelcomes: l.MissedWelcomes,
 		Groups:         l.Groups,
 		ObeysRelayOnly: l.ObeysRelayOnly,
+		TakesBundles:   l.Takes.Bundles,
+		TakesIce:       l.Takes.ICE,
 		Name:           l.Profile.Name,
 		Picture:        l.Profile.Picture,
 	}

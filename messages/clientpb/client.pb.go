@@ -1628,8 +1628,12 @@ type Login struct {
 	// The device sends the media of a call only through TURN if a view of that call has relay_only. Without this field it
 	// takes part in no such call.
 	ObeysRelayOnly bool `protobuf:"varint,16,opt,name=obeys_relay_only,json=obeysRelayOnly,proto3" json:"obeys_relay_only,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The device reads more_texts of a CallMessage. Without this field it gets each text in a frame of its own.
+	TakesBundles bool `protobuf:"varint,17,opt,name=takes_bundles,json=takesBundles,proto3" json:"takes_bundles,omitempty"`
+	// The device wants an Ice frame before each ring, and before the Answer to each Send. See ice_with_rings of Welcome.
+	TakesIce      bool `protobuf:"varint,18,opt,name=takes_ice,json=takesIce,proto3" json:"takes_ice,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Login) Reset() {
@@ -1770,6 +1774,20 @@ func (x *Login) GetGroups() bool {
 func (x *Login) GetObeysRelayOnly() bool {
 	if x != nil {
 		return x.ObeysRelayOnly
+	}
+	return false
+}
+
+func (x *Login) GetTakesBundles() bool {
+	if x != nil {
+		return x.TakesBundles
+	}
+	return false
+}
+
+func (x *Login) GetTakesIce() bool {
+	if x != nil {
+		return x.TakesIce
 	}
 	return false
 }
@@ -2036,7 +2054,11 @@ type Welcome struct {
 	// The node knows Add. It is set only with max_members.
 	Adds bool `protobuf:"varint,26,opt,name=adds,proto3" json:"adds,omitempty"`
 	// The node knows delete_ids and clear_until_ms in QueryMissed. Other nodes ignore these fields.
-	DeletesCalls  bool `protobuf:"varint,27,opt,name=deletes_calls,json=deletesCalls,proto3" json:"deletes_calls,omitempty"`
+	DeletesCalls bool `protobuf:"varint,27,opt,name=deletes_calls,json=deletesCalls,proto3" json:"deletes_calls,omitempty"`
+	// The node reads more_texts of a CallMessage. Other nodes ignore that field.
+	TakesBundles bool `protobuf:"varint,28,opt,name=takes_bundles,json=takesBundles,proto3" json:"takes_bundles,omitempty"`
+	// The node follows takes_ice of the Login. It does not if it has to ask a back end for the servers.
+	IceWithRings  bool `protobuf:"varint,29,opt,name=ice_with_rings,json=iceWithRings,proto3" json:"ice_with_rings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2249,6 +2271,20 @@ func (x *Welcome) GetAdds() bool {
 func (x *Welcome) GetDeletesCalls() bool {
 	if x != nil {
 		return x.DeletesCalls
+	}
+	return false
+}
+
+func (x *Welcome) GetTakesBundles() bool {
+	if x != nil {
+		return x.TakesBundles
+	}
+	return false
+}
+
+func (x *Welcome) GetIceWithRings() bool {
+	if x != nil {
+		return x.IceWithRings
 	}
 	return false
 }
@@ -5753,7 +5789,10 @@ type CallMessage struct {
 	// With seq: the receiver may delay its acknowledgement by 200 ms, so that it can cover later texts.
 	AckMayWait bool `protobuf:"varint,7,opt,name=ack_may_wait,json=ackMayWait,proto3" json:"ack_may_wait,omitempty"`
 	// Without seq: the caller's SDP offer, without addresses, for a leg that rings. It is neither acknowledged nor repeated.
-	EarlyOffer    string `protobuf:"bytes,8,opt,name=early_offer,json=earlyOffer,proto3" json:"early_offer,omitempty"`
+	EarlyOffer string `protobuf:"bytes,8,opt,name=early_offer,json=earlyOffer,proto3" json:"early_offer,omitempty"`
+	// With seq: the texts with the next numbers, at most 31. All texts of the frame together have at most
+	// max_message_bytes. ack_may_wait applies to the last text.
+	MoreTexts     []string `protobuf:"bytes,9,rep,name=more_texts,json=moreTexts,proto3" json:"more_texts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5842,6 +5881,13 @@ func (x *CallMessage) GetEarlyOffer() string {
 		return x.EarlyOffer
 	}
 	return ""
+}
+
+func (x *CallMessage) GetMoreTexts() []string {
+	if x != nil {
+		return x.MoreTexts
+	}
+	return nil
 }
 
 // PeerMessage carries a text to the connected devices of a user, without a call. Nodes keep nothing of it and may drop
@@ -6729,9 +6775,10 @@ func (x *QueryIce) GetRequestId() uint64 {
 	return 0
 }
 
-// Ice answers QueryIce.
+// Ice answers QueryIce, or comes before a ring.
 type Ice struct {
-	state        protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// 0: the device has not asked; see takes_ice of Login.
 	RequestId    uint64                 `protobuf:"varint,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Error        InvitationApiCallError `protobuf:"varint,2,opt,name=error,proto3,enum=ringfleet.client.v1.InvitationApiCallError" json:"error,omitempty"`
 	RetryAfterMs uint32                 `protobuf:"varint,3,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"`
@@ -7654,7 +7701,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\rongoing_calls\x18\x14 \x01(\v2!.ringfleet.client.v1.OngoingCallsH\x00R\fongoingCalls\x12,\n" +
 	"\x03ice\x18\x15 \x01(\v2\x18.ringfleet.client.v1.IceH\x00R\x03ice\x12<\n" +
 	"\tadd_state\x18\x16 \x01(\v2\x1d.ringfleet.client.v1.AddStateH\x00R\baddStateB\a\n" +
-	"\x05frame\"\xef\x03\n" +
+	"\x05frame\"\xb1\x04\n" +
 	"\x05Login\x12\x1f\n" +
 	"\vmin_version\x18\x01 \x01(\rR\n" +
 	"minVersion\x12\x1f\n" +
@@ -7675,7 +7722,9 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x04name\x18\r \x01(\tR\x04name\x12\x18\n" +
 	"\apicture\x18\x0e \x01(\tR\apicture\x12\x16\n" +
 	"\x06groups\x18\x0f \x01(\bR\x06groups\x12(\n" +
-	"\x10obeys_relay_only\x18\x10 \x01(\bR\x0eobeysRelayOnly\"E\n" +
+	"\x10obeys_relay_only\x18\x10 \x01(\bR\x0eobeysRelayOnly\x12#\n" +
+	"\rtakes_bundles\x18\x11 \x01(\bR\ftakesBundles\x12\x1b\n" +
+	"\ttakes_ice\x18\x12 \x01(\bR\btakesIce\"E\n" +
 	"\x04Busy\x12!\n" +
 	"\fremaining_ms\x18\x01 \x01(\rR\vremainingMs\x12\x1a\n" +
 	"\bresponse\x18\x02 \x01(\tR\bresponse\"Z\n" +
@@ -7689,7 +7738,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x05error\x18\x02 \x01(\x0e2+.ringfleet.client.v1.InvitationApiCallErrorR\x05error\x12$\n" +
 	"\x0eretry_after_ms\x18\x03 \x01(\rR\fretryAfterMs\x12!\n" +
 	"\fremaining_ms\x18\x04 \x01(\rR\vremainingMs\x12\x1a\n" +
-	"\bresponse\x18\x05 \x01(\tR\bresponse\"\x80\a\n" +
+	"\bresponse\x18\x05 \x01(\tR\bresponse\"\xcb\a\n" +
 	"\aWelcome\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x14\n" +
@@ -7719,7 +7768,9 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\vmax_members\x18\x19 \x01(\rR\n" +
 	"maxMembers\x12\x12\n" +
 	"\x04adds\x18\x1a \x01(\bR\x04adds\x12#\n" +
-	"\rdeletes_calls\x18\x1b \x01(\bR\fdeletesCalls\"\x1d\n" +
+	"\rdeletes_calls\x18\x1b \x01(\bR\fdeletesCalls\x12#\n" +
+	"\rtakes_bundles\x18\x1c \x01(\bR\ftakesBundles\x12$\n" +
+	"\x0eice_with_rings\x18\x1d \x01(\bR\ficeWithRings\"\x1d\n" +
 	"\x05Renew\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\"\x85\x01\n" +
 	"\n" +
@@ -8034,7 +8085,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\n" +
 	"microphone\x18\b \x01(\x0e2\x1f.ringfleet.client.v1.MicrophoneR\n" +
 	"microphone\x12U\n" +
-	"\x12microphone_silence\x18\t \x01(\x0e2&.ringfleet.client.v1.MicrophoneSilenceR\x11microphoneSilence\"\xe1\x01\n" +
+	"\x12microphone_silence\x18\t \x01(\x0e2&.ringfleet.client.v1.MicrophoneSilenceR\x11microphoneSilence\"\x80\x02\n" +
 	"\vCallMessage\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12\x1e\n" +
 	"\vpeer_leg_id\x18\x02 \x01(\rR\tpeerLegId\x12\x10\n" +
@@ -8045,7 +8096,9 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\fack_may_wait\x18\a \x01(\bR\n" +
 	"ackMayWait\x12\x1f\n" +
 	"\vearly_offer\x18\b \x01(\tR\n" +
-	"earlyOffer\"_\n" +
+	"earlyOffer\x12\x1d\n" +
+	"\n" +
+	"more_texts\x18\t \x03(\tR\tmoreTexts\"_\n" +
 	"\vPeerMessage\x12\x12\n" +
 	"\x04peer\x18\x01 \x01(\tR\x04peer\x12\x16\n" +
 	"\x06stream\x18\x02 \x01(\rR\x06stream\x12\x10\n" +

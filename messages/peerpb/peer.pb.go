@@ -7749,15 +7749,17 @@ func (x *LegEnd) GetNoMedia() bool {
 
 // CallText is a CallMessage of the client protocol on its way between two legs.
 type CallText struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	InvitationId  []byte                 `protobuf:"bytes,1,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
-	FromLegId     uint32                 `protobuf:"varint,2,opt,name=from_leg_id,json=fromLegId,proto3" json:"from_leg_id,omitempty"`
-	ToLegId       uint32                 `protobuf:"varint,3,opt,name=to_leg_id,json=toLegId,proto3" json:"to_leg_id,omitempty"`
-	Seq           uint32                 `protobuf:"varint,4,opt,name=seq,proto3" json:"seq,omitempty"`
-	Ack           uint32                 `protobuf:"varint,5,opt,name=ack,proto3" json:"ack,omitempty"`
-	Text          string                 `protobuf:"bytes,6,opt,name=text,proto3" json:"text,omitempty"`
-	AckMayWait    bool                   `protobuf:"varint,7,opt,name=ack_may_wait,json=ackMayWait,proto3" json:"ack_may_wait,omitempty"`
-	EarlyOffer    string                 `protobuf:"bytes,8,opt,name=early_offer,json=earlyOffer,proto3" json:"early_offer,omitempty"`
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	InvitationId []byte                 `protobuf:"bytes,1,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
+	FromLegId    uint32                 `protobuf:"varint,2,opt,name=from_leg_id,json=fromLegId,proto3" json:"from_leg_id,omitempty"`
+	ToLegId      uint32                 `protobuf:"varint,3,opt,name=to_leg_id,json=toLegId,proto3" json:"to_leg_id,omitempty"`
+	Seq          uint32                 `protobuf:"varint,4,opt,name=seq,proto3" json:"seq,omitempty"`
+	Ack          uint32                 `protobuf:"varint,5,opt,name=ack,proto3" json:"ack,omitempty"`
+	Text         string                 `protobuf:"bytes,6,opt,name=text,proto3" json:"text,omitempty"`
+	AckMayWait   bool                   `protobuf:"varint,7,opt,name=ack_may_wait,json=ackMayWait,proto3" json:"ack_may_wait,omitempty"`
+	EarlyOffer   string                 `protobuf:"bytes,8,opt,name=early_offer,json=earlyOffer,proto3" json:"early_offer,omitempty"`
+	// Only for a member with the feature of bundles.
+	MoreTexts     []string `protobuf:"bytes,9,rep,name=more_texts,json=moreTexts,proto3" json:"more_texts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7846,6 +7848,13 @@ func (x *CallText) GetEarlyOffer() string {
 		return x.EarlyOffer
 	}
 	return ""
+}
+
+func (x *CallText) GetMoreTexts() []string {
+	if x != nil {
+		return x.MoreTexts
+	}
+	return nil
 }
 
 // PeerText is a PeerMessage of the client protocol.
@@ -10869,7 +10878,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\atalk_us\x18\x04 \x01(\x03R\x06talkUs\x12\x1d\n" +
 	"\n" +
 	"time_limit\x18\x05 \x01(\bR\ttimeLimit\x12\x19\n" +
-	"\bno_media\x18\x06 \x01(\bR\anoMedia\"\xe6\x01\n" +
+	"\bno_media\x18\x06 \x01(\bR\anoMedia\"\x85\x02\n" +
 	"\bCallText\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12\x1e\n" +
 	"\vfrom_leg_id\x18\x02 \x01(\rR\tfromLegId\x12\x1a\n" +
@@ -10880,7 +10889,9 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\fack_may_wait\x18\a \x01(\bR\n" +
 	"ackMayWait\x12\x1f\n" +
 	"\vearly_offer\x18\b \x01(\tR\n" +
-	"earlyOffer\"H\n" +
+	"earlyOffer\x12\x1d\n" +
+	"\n" +
+	"more_texts\x18\t \x03(\tR\tmoreTexts\"H\n" +
 	"\bPeerText\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\rR\x06stream\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\rR\x03seq\x12\x12\n" +

@@ -2351,6 +2351,15 @@ func (m *CallText) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.MoreTexts) > 0 {
+		for iNdEx := len(m.MoreTexts) - 1; iNdEx >= 0; iNdEx-- {
+			i -= len(m.MoreTexts[iNdEx])
+			copy(dAtA[i:], m.MoreTexts[iNdEx])
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.MoreTexts[iNdEx])))
+			i--
+			dAtA[i] = 0x4a
+		}
+	}
 	if len(m.EarlyOffer) > 0 {
 		i -= len(m.EarlyOffer)
 		copy(dAtA[i:], m.EarlyOffer)
@@ -4529,6 +4538,12 @@ func (m *CallText) SizeVT() (n int) {
 	l = len(m.EarlyOffer)
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if len(m.MoreTexts) > 0 {
+		for _, s := range m.MoreTexts {
+			l = len(s)
+			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
 	}
 	n += len(m.unknownFields)
 	return n
@@ -11177,6 +11192,38 @@ func (m *CallText) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 				return io.ErrUnexpectedEOF
 			}
 			m.EarlyOffer = string(dAtA[iNdEx:postIndex])
+			iNdEx = postIndex
+		case 9:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field MoreTexts", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.MoreTexts = append(m.MoreTexts, string(dAtA[iNdEx:postIndex]))
 			iNdEx = postIndex
 		default:
 			iNdEx = preIndex

@@ -83,6 +83,7 @@ type Text struct {
 	From, To uint32 // leg ids
 	Seq, Ack uint32
 	Text     string
+	More     []string
 
 	AckMayWait bool
 	EarlyOffer string
@@ -96,6 +97,19 @@ func NewText(from, to facts.Address, t Text) *Envelope {
 	}{Envelope{From: from, To: to}, t}
 	both.envelope.Text = &both.text
 	return &both.envelope
+}
+
+// Unbundle returns an envelope for each text of e, for a node that takes no bundles.
+func (e *Envelope) Unbundle() (singles []*Envelope) {
+	t := *e.Text
+	bundle := protocol.CallMessage{Seq: t.Seq, Text: t.Text, More: t.More, AckMayWait: t.AckMayWait}
+	for m := range bundle.Singles() {
+		t.Seq, t.Text, t.More, t.AckMayWait = m.Seq, m.Text, nil, m.AckMayWait
+		single := NewText(e.From, e.To, t)
+		single.Route = e.Route
+		singles = append(singles, single)
+	}
+	return singles
 }
 
 // PeerText is an [protocol.PeerMessage] on its way to a user.

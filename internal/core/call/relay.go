@@ -29,7 +29,7 @@ func (h *Home) sendText(s *Step, m *protocol.CallMessage) {
 	}
 	e := NewText(h.address(s), p.address(), Text{
 		ID: l.callID(), From: l.linkID(p, l.own.LegID), To: m.PeerLegID, Seq: m.Seq, Ack: m.Ack, Text: m.Text,
-		AckMayWait: m.AckMayWait,
+		More: m.More, AckMayWait: m.AckMayWait,
 	})
 	if m.EarlyOffer != "" && m.Seq == 0 {
 		if !l.maySendEarlyOffer(m.EarlyOffer) {
@@ -54,16 +54,17 @@ func (h *Home) receiveText(s *Step, e *Envelope) {
 	if p == nil || p.address().Device != e.From.Device || l.linkID(p, l.own.LegID) != t.To {
 		return
 	}
+	m := protocol.CallMessage{
+		ID: l.id, PeerLegID: t.From, Seq: t.Seq, Ack: t.Ack, Text: t.Text, More: t.More,
+		AckMayWait: t.AckMayWait, EarlyOffer: t.EarlyOffer,
+	}
 	if hasText := t.Seq != 0; hasText {
-		if l.stage.over() || !h.inbox.admit(&h.inbox.calls, s.Now, t.Text) {
+		if l.stage.over() || !h.inbox.admit(&h.inbox.calls, s.Now, m.Frames()) {
 			return
 		}
 	}
 	if t.EarlyOffer != "" && !l.admitEarlyOffer() {
 		return
-	}
-	m := protocol.CallMessage{
-		ID: l.id, PeerLegID: t.From, Seq: t.Seq, Ack: t.Ack, Text: t.Text, AckMayWait: t.AckMayWait, EarlyOffer: t.EarlyOffer,
 	}
 	if l.group != nil {
 		m.Peer = p.user
@@ -95,7 +96,7 @@ func (h *Home) sendPeerText(s *Step, m *protocol.PeerMessage) {
 
 func (h *Home) receivePeerText(s *Step, e *Envelope) {
 	t := e.Peer
-	if h.session.Conn == 0 || h.session.LoggedOut || !h.inbox.admit(&h.inbox.peers, s.Now, t.Text) {
+	if !h.online() || !h.inbox.admit(&h.inbox.peers, s.Now, protocol.MessageFrames(t.Text)) {
 		return
 	}
 	h.inbox.expect(delivery{e.From, t.Stream, t.Seq})
@@ -150,12 +151,12 @@ type delivery struct {
 	stream, seq uint32
 }
 
-// admit reports whether a text may be sent to the device now, and counts it in u.
-func (b *inbox) admit(u *unanswered, now Time, text string) bool {
+// admit reports whether a message may be sent to the device now, and counts its frames in u.
+func (b *inbox) admit(u *unanswered, now Time, frames int) bool {
 	if u.frames >= maxUnanswered && now < u.lastAt.Add(trickle) {
 		return false
 	}
-	u.frames, u.lastAt = min(u.frames+int32(protocol.MessageFrames(text)), maxUnanswered), now
+	u.frames, u.lastAt = min(u.frames+int32(frames), maxUnanswered), now
 	b.until = now.Add(inboxTime)
 	return true
 }

@@ -147,6 +147,7 @@ type CallMessage struct {
 	Seq       uint32 // the number of Text between these two legs, from 1; 0: the message only acknowledges
 	Ack       uint32 // the sender has received all texts of the other leg up to this number
 	Text      string
+	More      []string        // the texts with the numbers after Seq; see bundle.go
 	Peer      invitation.User // in a group call: the user of PeerLegID; "": [Leg.Peer]
 
 	// AckMayWait lets the receiver delay its acknowledgement briefly, so that it can cover later texts.
@@ -200,5 +201,8 @@ func ValidMessage(text string, limit int) bool {
 	return invitation.ValidText(text, limit) && MessageSize(text) <= limit
 }
 
+// bytesPerFrame is how many bytes of a text count as one further frame.
+const bytesPerFrame = 2048
+
 // MessageFrames returns how many frames a text counts as for the frame rate of a connection.
-func MessageFrames(text string) int { return 1 + len(text)/2048 }
+func MessageFrames(text string) int { return 1 + len(text)/bytesPerFrame }

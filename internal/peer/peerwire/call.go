@@ -20,7 +20,7 @@ func (s *callScratch) envelopeMessage(e *call.Envelope) (*peerpb.CallEnvelope, e
 	case e.Text != nil:
 		t := e.Text
 		s.text = peerpb.CallText{
-			FromLegId: t.From, ToLegId: t.To, Seq: t.Seq, Ack: t.Ack, Text: t.Text,
+			FromLegId: t.From, ToLegId: t.To, Seq: t.Seq, Ack: t.Ack, Text: t.Text, MoreTexts: t.More,
 			AckMayWait: t.AckMayWait, EarlyOffer: t.EarlyOffer,
 		}
 		if !t.ID.IsZero() {
@@ -97,7 +97,7 @@ func callEnvelopeOf(p *peerpb.CallEnvelope) (*call.Envelope, error) {
 		t := m.Text
 		*e.Text = call.Text{
 			From: t.GetFromLegId(), To: t.GetToLegId(), Seq: t.GetSeq(), Ack: t.GetAck(), Text: t.GetText(),
-			AckMayWait: t.GetAckMayWait(), EarlyOffer: t.GetEarlyOffer(),
+			More: t.GetMoreTexts(), AckMayWait: t.GetAckMayWait(), EarlyOffer: t.GetEarlyOffer(),
 		}
 		e.Text.ID, errs[1] = parseID(t.GetInvitationId())
 	case *peerpb.CallEnvelope_PeerText:

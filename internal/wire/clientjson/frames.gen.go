@@ -431,6 +431,14 @@ func (e *encoder) writeLogin(m *clientpb.Login) {
 		e.name(`"obeysRelayOnly":`)
 		e.bool(v)
 	}
+	if v := m.GetTakesBundles(); v {
+		e.name(`"takesBundles":`)
+		e.bool(v)
+	}
+	if v := m.GetTakesIce(); v {
+		e.name(`"takesIce":`)
+		e.bool(v)
+	}
 	e.end('}')
 }
 
@@ -488,6 +496,12 @@ func (d *decoder) readLogin(m *clientpb.Login) *clientpb.Login {
 		case "obeysRelayOnly", "obeys_relay_only":
 			d.once(&seen, 15)
 			m.ObeysRelayOnly = d.bool()
+		case "takesBundles", "takes_bundles":
+			d.once(&seen, 16)
+			m.TakesBundles = d.bool()
+		case "takesIce", "takes_ice":
+			d.once(&seen, 17)
+			m.TakesIce = d.bool()
 		default:
 			d.fail()
 		}
@@ -716,6 +730,14 @@ func (e *encoder) writeWelcome(m *clientpb.Welcome) {
 		e.name(`"deletesCalls":`)
 		e.bool(v)
 	}
+	if v := m.GetTakesBundles(); v {
+		e.name(`"takesBundles":`)
+		e.bool(v)
+	}
+	if v := m.GetIceWithRings(); v {
+		e.name(`"iceWithRings":`)
+		e.bool(v)
+	}
 	e.end('}')
 }
 
@@ -803,6 +825,12 @@ func (d *decoder) readWelcome(m *clientpb.Welcome) *clientpb.Welcome {
 		case "deletesCalls", "deletes_calls":
 			d.once(&seen, 25)
 			m.DeletesCalls = d.bool()
+		case "takesBundles", "takes_bundles":
+			d.once(&seen, 26)
+			m.TakesBundles = d.bool()
+		case "iceWithRings", "ice_with_rings":
+			d.once(&seen, 27)
+			m.IceWithRings = d.bool()
 		default:
 			d.fail()
 		}
@@ -3087,6 +3115,14 @@ func (e *encoder) writeCallMessage(m *clientpb.CallMessage) {
 		e.name(`"earlyOffer":`)
 		e.string(v)
 	}
+	if list := m.GetMoreTexts(); len(list) > 0 {
+		e.name(`"moreTexts":`)
+		e.begin('[')
+		for _, v := range list {
+			e.string(v)
+		}
+		e.end(']')
+	}
 	e.end('}')
 }
 
@@ -3118,6 +3154,11 @@ func (d *decoder) readCallMessage(m *clientpb.CallMessage) *clientpb.CallMessage
 		case "earlyOffer", "early_offer":
 			d.once(&seen, 7)
 			m.EarlyOffer = d.string()
+		case "moreTexts", "more_texts":
+			d.once(&seen, 8)
+			for d.begin('['); d.more(']'); {
+				m.MoreTexts = append(m.MoreTexts, d.string())
+			}
 		default:
 			d.fail()
 		}

@@ -247,11 +247,14 @@ func (l *Leg) receiveMessage(s *Step, m *protocol.CallMessage) {
 	if from == nil || user != cmp.Or(t.peer, l.peer) || l.stage == ended {
 		return
 	}
-	isNext := m.Seq == from.received+1 && !l.Over() && l.unread.Fits(m.Text)
-	if isNext {
-		from.received++
-		l.unread.Add(m.Text)
-		s.emit(Event{Kind: Received, Leg: l, User: user, Device: from.device, Text: m.Text})
+	isNext := false // after the loop it describes the last text
+	for single := range m.Singles() {
+		isNext = single.Seq == from.received+1 && !l.Over() && l.unread.Fits(single.Text)
+		if isNext {
+			from.received++
+			l.unread.Add(single.Text)
+			s.emit(Event{Kind: Received, Leg: l, User: user, Device: from.device, Text: single.Text})
+		}
 	}
 	if isNext && m.AckMayWait {
 		from.ackAt = cmp.Or(from.ackAt, s.Now.Add(ackDelay))

@@ -426,6 +426,15 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     });
   };
 
+  /** Hands a text to the app if it is the next one of its stream, and reports whether it has. */
+  const takeText = (text: string, seq: number, from: string, stream: Stream) => {
+    const message = { ...measure(text), from, stream };
+    if (!hasRoom(inbox, message) || !streams.takeIfNext(stream, seq)) return false;
+    inbox.push(message);
+    deliver();
+    return true;
+  };
+
   /** The new leg of the other side gets no earlier message, and its streams begin at 1. */
   const followPeer = () => {
     giveUp(mail);
@@ -654,7 +663,8 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
       if (leg) legs.applyView(leg, view, now(), followPeer);
       update();
     },
-    receiveMessage({ invitationId, peer: sender, peerLegId, seq, ack = 0, text = "", ackMayWait, earlyOffer }) {
+    receiveMessage(frame) {
+      const { invitationId, peer: sender, peerLegId, seq, ack = 0, text = "", moreTexts = [], earlyOffer } = frame;
       const leg = legOf(invitationId);
       // After the answer, other members of a team may still ring for a moment.
       if (!leg || (outcome ? leg !== main.leg : leg.end)) return;
@@ -666,13 +676,8 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
       streams.acknowledge(stream, link.mail, ack, now());
       resolveReceipts(link.mail, stream.acked, true);
       if (seq) {
-        const message = { ...measure(text), from, stream };
-        const isNext = !leg.end && hasRoom(inbox, message) && streams.takeIfNext(stream, seq);
-        if (isNext) {
-          inbox.push(message);
-          deliver();
-        }
-        streams.oweAck(stream, isNext && !!ackMayWait, now());
+        const taken = [text, ...moreTexts].map((each, i) => !leg.end && takeText(each, seq + i, from, stream));
+        streams.oweAck(stream, !!taken.at(-1) && !!frame.ackMayWait, now());
       } else if (earlyOffer && !leg.caller) early.channel.offer ??= earlyOffer;
       update();
     },

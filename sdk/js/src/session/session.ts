@@ -8,6 +8,7 @@ import { newBusyState, turnedAwayOf } from "./availability.js";
 import type { TurnedAway } from "./availability.js";
 import { jsonBytes, newInvitationTable } from "../invitations/table.js";
 import type { InvitationRecord } from "../invitations/table.js";
+import { newBundler } from "../wire/bundle.js";
 import { invalid } from "../wire/check.js";
 import { newClock } from "../platform/clock.js";
 import type { TimerFunctions } from "../platform/clock.js";
@@ -15,7 +16,7 @@ import type { Profile } from "../wire/profile.js";
 import { backoffLimit } from "./backoff.js";
 import { emitter } from "../platform/emitter.js";
 import { cannotOpen, End, endName, http401, isEndCode, unreachable } from "../wire/endings.js";
-import type { ClientFrame, LegFrame, Login, Presence, ServerFrame, TokenState, Welcome } from "../wire/frames.js";
+import type { ClientFrame, IceAnswer, LegFrame, Login, Presence, ServerFrame, TokenState, Welcome } from "../wire/frames.js";
 import { newLiveness } from "./liveness.js";
 import { newMessageLimits } from "../wire/message-limits.js";
 import { RingfleetError } from "../wire/outcome.js";
@@ -28,6 +29,12 @@ import type { Socket, SocketConstructor } from "../platform/socket.js";
 export type ConnectionState = "disconnected" | "connecting" | "connected" | "reconnecting";
 
 export type Frame = ClientFrame | ServerFrame;
+
+/** ICE servers with their time. It is from the wall clock, because credentials also expire while the device sleeps. */
+export interface DatedIce {
+  readonly answer: IceAnswer;
+  readonly at: number;
+}
 
 export interface SessionHost {
   readonly urls: readonly string[];
@@ -216,17 +223,23 @@ export function newSession(host: SessionHost) {
   let attemptUntil = 0;
   let logoutUntil = 0;
   let forgetAt = 0;
+  let iceOfRing: DatedIce | undefined;
 
   const clock = newClock(() => tick(), host.timers);
   const { now, wakeAt, due: isDue } = clock;
 
-  const sendNow = (frame: ClientFrame, secret?: ClientFrame) => {
+  const bundler = newBundler((callMessage) => sendNow({ callMessage }));
+
+  const sendNow = (frame: ClientFrame, secret?: ClientFrame): void => {
+    bundler.flush();
     host.observe("sent", frame);
     if (socket) socket.send(JSON.stringify(secret || frame));
   };
 
   const send = (frame: ClientFrame) => {
-    if (welcome) sendNow(withoutPushToken(frame), frame);
+    const { callMessage } = frame;
+    if (callMessage?.seq && welcome?.takesBundles) bundler.add(callMessage, welcome.maxMessageBytes ?? 0);
+    else if (welcome) sendNow(withoutPushToken(frame), frame);
     return !!welcome;
   };
 
@@ -289,10 +302,11 @@ export function newSession(host: SessionHost) {
 
   /** Closes the connection. */
   const closeConnection = () => {
+    bundler.flush();
     const old = socket ? [socket] : opening;
     if (socket && !welcome) gaveUpAt = now();
     attempts++;
-    socket = welcome = undefined;
+    socket = welcome = iceOfRing = undefined;
     opening = [];
     attemptUntil = openAnotherAt = renewAt = 0;
     maybeSlept = false;
@@ -410,7 +424,7 @@ export function newSession(host: SessionHost) {
     const setting = busy.forLogin();
     const frame = { minVersion: 1, maxVersion: 1, user: user() || undefined, device: host.device, heartbeat: true };
     const extras = { ...host.profile, ...(host.groups?.() && { groups: true }), ...(setting && { busy: setting }) };
-    const first = { ...frame, ...extras, obeysRelayOnly: true };
+    const first = { ...frame, ...extras, obeysRelayOnly: true, takesBundles: true, takesIce: true };
     if (!lastWelcome || !resumable) return first;
     const room = maxBytes - token.length - jsonBytes(extras) - loginBytes;
     const { stamp } = lastWelcome;
@@ -610,7 +624,8 @@ export function newSession(host: SessionHost) {
       if (renewed && !token.retryAfterMs) tokenRefused = !!token.refused;
       if (renewed) renewed(token);
       else (host.expiring || fetchAndRenew)();
-    } else if (answer) queries.receive(answer);
+    } else if (frame.ice && !frame.ice.requestId) iceOfRing = { answer: frame.ice, at: Date.now() };
+    else if (answer) queries.receive(answer);
     else {
       invitations.receive(frame);
       extensions.forEach((e) => e.receive(frame));
@@ -794,6 +809,8 @@ export function newSession(host: SessionHost) {
     clock,
     send,
     checkLiveness,
+    /** The servers that have come with the last ring on this connection. */
+    iceOfRing: () => iceOfRing,
     limits: newMessageLimits(now, () => lastWelcome?.maxMessageBytes),
 
     extend(extension: Extension) {

@@ -132,6 +132,8 @@ export interface Welcome {
   maxMissedCalls?: number;
   missedSeen?: boolean;
   deletesCalls?: boolean;
+  takesBundles?: boolean;
+  iceWithRings?: boolean;
   ice?: boolean;
   history?: boolean;
   callGraceMs?: number;
@@ -352,6 +354,7 @@ export interface CallMessage {
   seq?: number;
   ack?: number;
   text?: string;
+  moreTexts?: string[];
   ackMayWait?: boolean;
   earlyOffer?: string;
 }
@@ -419,6 +422,8 @@ export interface Login {
   heartbeat: boolean;
   groups?: boolean;
   obeysRelayOnly: boolean;
+  takesBundles: boolean;
+  takesIce: boolean;
   busy?: BusyFrame;
 }
 
