@@ -11,7 +11,15 @@ import (
 
 func init() {
 	clientSamples["client_query_ice"] = wire.ClientFrame{Request: &wire.Request{ID: 7, Body: wire.ICEQuery{}}}
+	clientSamples["client_login_takes"] = wire.ClientFrame{Login: &wire.Login{
+		Login: invitation.Login{User: "alice", Device: "phone"}, MinVersion: 1, MaxVersion: 1,
+		Takes: wire.Takes{Bundles: true, ICE: true},
+	}}
 	maps.Copy(serverSamples, map[string]wire.ServerFrame{
+		"server_welcome_takes": {
+			Down: protocol.Down{Welcome: &protocol.Welcome{Stamp: 1}},
+			Info: &wire.Info{Version: 1, User: "alice", ICE: true, ICEWithRings: true, TakesBundles: true},
+		},
 		"server_welcome_ice": {
 			Down: protocol.Down{Welcome: &protocol.Welcome{Stamp: 1}},
 			Info: &wire.Info{Version: 1, User: "alice", ICE: true},

@@ -19,6 +19,7 @@ var (
 		ID: sampleID, PeerLegID: 4_000_000_000, Seq: 3, Ack: 2, Text: "v=0\r\n\"好\"",
 	}
 	sampleLaterText  = &protocol.CallMessage{ID: sampleID, PeerLegID: 8, Seq: 4, Text: "{}", AckMayWait: true}
+	sampleBundle     = &protocol.CallMessage{ID: sampleID, PeerLegID: 8, Seq: 4, Text: "{}", More: []string{"", "好"}}
 	sampleEarlyOffer = &protocol.CallMessage{ID: sampleID, PeerLegID: 8, EarlyOffer: "v=0\r\n"}
 	samplePeerText   = &protocol.PeerMessage{Peer: "bob", Stream: 4_000_000_001, Seq: 9, Text: "EndCall"}
 )
@@ -44,6 +45,7 @@ func init() {
 			ID: sampleID, LegID: 8, Side: invitation.Callee, Peer: "alice", TakesEarlyOffer: true,
 		}}),
 		"client_call_message_ack_may_wait": talkUp(protocol.Talk{Message: sampleLaterText}),
+		"client_call_message_bundle":       talkUp(protocol.Talk{Message: sampleBundle}),
 		"client_call_message_early_offer":  talkUp(protocol.Talk{Message: sampleEarlyOffer}),
 		"client_call_message":              talkUp(protocol.Talk{Message: sampleText}),
 		"client_peer_message":              talkUp(protocol.Talk{Peer: samplePeerText}),
@@ -68,6 +70,7 @@ func init() {
 			ID: sampleID, LegID: 7, Peers: []protocol.PeerLeg{{LegID: 8, Device: "tablet", Connected: true}}, SamePaths: true,
 		}}),
 		"server_call_message_ack_may_wait": talkDown(protocol.Talk{Message: sampleLaterText}),
+		"server_call_message_bundle":       talkDown(protocol.Talk{Message: sampleBundle}),
 		"server_call_message_early_offer":  talkDown(protocol.Talk{Message: sampleEarlyOffer}),
 		"server_call_message":              talkDown(protocol.Talk{Message: sampleText}),
 		"server_peer_message":              talkDown(protocol.Talk{Peer: samplePeerText}),

@@ -71,6 +71,9 @@ var callSamples = map[string]*call.Envelope{
 	"text_ack_may_wait": {
 		From: aliceHome, To: bobHome, Text: &call.Text{ID: sampleID, From: 7, To: 8, Seq: 4, Text: "{}", AckMayWait: true},
 	},
+	"text_bundle": {
+		From: aliceHome, To: bobHome, Text: &call.Text{ID: sampleID, From: 7, To: 8, Seq: 4, More: []string{"", "好"}},
+	},
 	"text_early_offer": {
 		From: aliceHome, To: bobHome, Text: &call.Text{ID: sampleID, From: 7, To: 8, EarlyOffer: "v=0\r\n"},
 	},

@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"context"
+	"reflect"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -127,7 +128,7 @@ func TestLegsTalkAndHangUp(t *testing.T) {
 		alice, bob := w.talking()
 		alice.text(1, "offer")
 		want := protocol.CallMessage{ID: alice.leg.ID, PeerLegID: alice.leg.LegID, Seq: 1, Text: "offer"}
-		if got := bob.message(); *got != want {
+		if got := bob.message(); !reflect.DeepEqual(*got, want) {
 			w.t.Errorf("bob got %+v, want %+v", got, want)
 		}
 		start := time.Now()
