@@ -15,7 +15,7 @@ final class CallRecord {
     private(set) var pair: Link
     private(set) lazy var membership = Membership(of: self, core: core)
     private(set) lazy var earlyOffer = EarlyOffer(of: self, core: core)
-    var ice: (configuration: IceConfiguration, renewAt: Duration)?
+    var ice: DatedIce?
     let media: Media
     /// The number of crossing calls that this call may still join. While it is positive, the call does not end with its
     /// invitations.
@@ -191,12 +191,14 @@ final class CallRecord {
             guard stream.legID == message.peerLegId, sender == link.user ?? leg.invitation.peer else { return }
             stream.acknowledge(Int(clamping: message.ack ?? 0), in: &link.outbox, at: now)
             link.resolveDeliveries(through: stream.acknowledged, as: true)
-            guard let number = message.seq, number > 0 else { return }
-            let text = Text(message.text ?? "")
-            let mailbox = divertsSignals && Call.isSignal(text.value) ? link.signals : inbox
-            let isNext = leg.end == nil && number - 1 == stream.received && mailbox.hasRoom(for: text)
-            if isNext {
-                stream.received = number
+            guard let first = message.seq, first > 0 else { return }
+            var isNext = false
+            for (number, value) in zip(Int64(first)..., [message.text ?? ""] + (message.moreTexts ?? [])) {
+                let text = Text(value)
+                let mailbox = divertsSignals && Call.isSignal(value) ? link.signals : inbox
+                isNext = leg.end == nil && number - 1 == stream.received && mailbox.hasRoom(for: text)
+                guard isNext else { continue }
+                stream.received = UInt32(clamping: number)
                 mailbox.add(text, from: sender, streamID: stream.id, on: core.scheduler)
                 if mailbox !== inbox { earlyOffer.note(signal: text, from: stream.legID, on: leg) }
             }
@@ -237,11 +239,13 @@ final class CallRecord {
     }
 
     private func sendTexts(of stream: inout MessageStream, over link: Link, on leg: Leg) {
-        for due in stream.takeDue(from: link.outbox, at: now, mayTransmit: core.limits.mayTransmit) {
+        for due in stream.takeDue(from: link.outbox, at: now, limits: core.limits) {
             let ack = stream.takeAck()
+            let moreTexts = due.texts.count > 1 ? Array(due.texts.dropFirst()) : nil
             let message = CallMessage(
                 invitationId: leg.invitation.id, peerLegId: stream.legID, seq: UInt32(clamping: due.number),
-                ack: ack > 0 ? ack : nil, text: due.text.value, peer: link.user, ackMayWait: due.ackMayWait.ifSet)
+                ack: ack > 0 ? ack : nil, text: due.texts.first, moreTexts: moreTexts, peer: link.user,
+                ackMayWait: due.ackMayWait.ifSet)
             core.session.send(.callMessage, message)
         }
         if let time = stream.repeatAt { core.scheduler.wake(at: time) }

@@ -41,8 +41,12 @@ final class MessageLimits {
         self.session = session
     }
 
+    private var maxSize: Int { Int(clamping: session.lastWelcome?.maxMessageBytes ?? 32_768) }
+
+    /// The size that the texts of one frame may have together; nil if the node takes no bundles.
+    var maxBundleSize: Int? { session.welcome?.takesBundles == true ? maxSize : nil }
+
     func check(_ value: String) throws -> Text {
-        let maxSize = Int(clamping: session.lastWelcome?.maxMessageBytes ?? 32_768)
         let text = Text(value)
         guard text.size > maxSize || value.utf8.contains(0) else { return text }
         let message = "a message has at most \(maxSize) bytes, where a control character counts as 6, and no U+0000"

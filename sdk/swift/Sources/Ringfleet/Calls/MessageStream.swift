@@ -42,11 +42,13 @@ struct Outbox {
 
 /// The exchange of messages with one leg of the other side (docs/clients/protocol-calls.md, "Messages in a call").
 struct MessageStream {
-    /// A message that must be sent now.
+    /// The messages of one frame that must be sent now. The window keeps a bundle within its limit of 32 texts.
     struct Due {
+        /// The sequence number of the first text.
         let number: Int
-        let text: Text
-        let ackMayWait: Bool
+        var texts: [String] = []
+        var size = 0
+        var ackMayWait = false
     }
 
     /// How long an acknowledgement waits for further messages, or for a message that can carry it.
@@ -92,8 +94,8 @@ struct MessageStream {
         return received
     }
 
-    /// Returns the messages that are due and that `mayTransmit` lets pass.
-    mutating func takeDue(from outbox: Outbox, at now: Duration, mayTransmit: (Text) -> Bool) -> [Due] {
+    /// Returns the messages that are due and that the limits let pass, in as few frames as the node allows.
+    mutating func takeDue(from outbox: Outbox, at now: Duration, limits: MessageLimits) -> [Due] {
         if let repeatAt, repeatAt <= now { rewind(interval: min(interval * 2, Self.maxInterval)) }
         guard isConnected, let backlog = outbox.texts(after: acknowledged) else { return [] }
         var due: [Due] = []
@@ -101,10 +103,15 @@ struct MessageStream {
         for (offset, text) in backlog.prefix(Self.maxUnacknowledged).enumerated() {
             bytes += offset == 0 ? 0 : text.size
             if acknowledged + offset < sent { continue }
-            guard bytes <= Self.maxUnacknowledgedBytes, mayTransmit(text) else { break }
+            guard bytes <= Self.maxUnacknowledgedBytes, limits.mayTransmit(text) else { break }
             sent += 1
             repeatAt = repeatAt ?? now + interval
-            due.append(Due(number: sent, text: text, ackMayWait: Self.ackMayWait(earlier: offset, bytes: bytes)))
+            let fitsLast = limits.maxBundleSize.map { (due.last?.size ?? 0) + text.size <= $0 } ?? false
+            var frame = (fitsLast ? due.popLast() : nil) ?? Due(number: sent)
+            frame.texts.append(text.value)
+            frame.size += text.size
+            frame.ackMayWait = Self.ackMayWait(earlier: offset, bytes: bytes)
+            due.append(frame)
         }
         return due
     }

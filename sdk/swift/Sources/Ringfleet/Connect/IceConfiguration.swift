@@ -26,6 +26,20 @@ public struct IceConfiguration: Sendable, Hashable {
     }
 }
 
+/// The content of an Ice frame, which is used for half of its credential's lifetime.
+struct DatedIce {
+    let configuration: IceConfiguration
+    let renewAt: Duration
+
+    init(_ frame: QueryAnswer, at time: Duration) {
+        let servers = (frame.servers ?? []).map {
+            IceServer(urls: $0.urls ?? [], username: $0.username?.nonEmpty, credential: $0.credential?.nonEmpty)
+        }
+        configuration = IceConfiguration(servers: servers, relayOnly: frame.relayOnly ?? false)
+        renewAt = time + .milliseconds(frame.ttlMs ?? 0) / 2
+    }
+}
+
 extension Call {
     /// Returns the node's STUN and TURN servers, with a short-lived credential. The list is empty if the node has none.
     /// The call keeps the result for half of the credential's lifetime, so ask again before each ICE restart.
@@ -46,14 +60,16 @@ extension Call {
     }
 
     private func nodeConfiguration() async throws -> IceConfiguration {
+        // The servers of a ring arrive before the view that describes the call.
+        if core.read({ core.session.welcome?.iceWithRings == true }) { _ = try await mustUseRelay() }
         let now = core.scheduler.clock.now
-        if let kept = core.read({ record.ice }), now < kept.renewAt { return kept.configuration }
-        let answer = try await core.run { core.queries.ask(Query(kind: .queryIce)) }.get()
-        let servers = (answer.servers ?? []).map {
-            IceServer(urls: $0.urls ?? [], username: $0.username?.nonEmpty, credential: $0.credential?.nonEmpty)
+        let kept = core.run {
+            record.ice = [record.ice, core.session.iceOfRing].compactMap { $0 }.first { now < $0.renewAt }
+            return record.ice
         }
-        let configuration = IceConfiguration(servers: servers, relayOnly: answer.relayOnly ?? false)
-        core.run { record.ice = (configuration, now + .milliseconds(answer.ttlMs ?? 0) / 2) }
-        return configuration
+        if let kept { return kept.configuration }
+        let ice = DatedIce(try await core.run { core.queries.ask(Query(kind: .queryIce)) }.get(), at: now)
+        core.run { record.ice = ice }
+        return ice.configuration
     }
 }

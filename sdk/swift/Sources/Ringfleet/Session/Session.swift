@@ -28,6 +28,8 @@ final class Session {
     private(set) var welcome: Welcome?
     /// The last Welcome of this session.
     private(set) var lastWelcome: Welcome?
+    /// The servers that have come with the last ring on the current connection.
+    private(set) var iceOfRing: DatedIce?
     private(set) var isInBackground = false
     private var requestedUser: String?
     private let name: String?
@@ -244,6 +246,7 @@ final class Session {
         if connection?.isOpen == true && welcome == nil { retries.abandonedLogin(at: now) }
         connection.takeValue()?.close()
         welcome = nil
+        iceOfRing = nil
         isInDoubt = false
         liveness.closed()
     }
@@ -284,6 +287,7 @@ final class Session {
             for part in parts { part.connectionSurvivedSleep() }
         }
         if let welcome = frame.welcome { return receive(welcome) }
+        if let ice = frame.ice, ice.requestId?.name == nil { iceOfRing = DatedIce(ice, at: now) }
         for part in parts where welcome != nil { part.receive(frame) }
     }
 

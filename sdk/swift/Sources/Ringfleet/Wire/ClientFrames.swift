@@ -30,6 +30,8 @@ struct Login: Encodable {
     let maxVersion = 1
     let heartbeat = true
     let obeysRelayOnly = true
+    let takesBundles = true
+    let takesIce = true
     var user: String?
     var device: String
     var token: String?

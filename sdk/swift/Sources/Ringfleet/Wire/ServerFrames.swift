@@ -74,6 +74,8 @@ struct Welcome: Decodable {
     var deletesCalls: Bool?
     var history: Bool?
     var ice: Bool?
+    var iceWithRings: Bool?
+    var takesBundles: Bool?
     var callGraceMs: UInt32?
     var maxAbsenceMs: UInt32?
     var maxMessageBytes: UInt32?
@@ -329,6 +331,7 @@ struct CallMessage: Codable {
     var seq: UInt32?
     var ack: UInt32?
     var text: String?
+    var moreTexts: [String]?
     var peer: String?
     var ackMayWait: Bool?
     var earlyOffer: String?
