@@ -63,6 +63,7 @@ internal class CallMessages(private val session: Session, private val limits: Me
     }
 
     private fun transmitTo(leg: Leg, link: Link, stream: Stream) {
+        val bundler = Bundler(session.lastWelcome) { sendFrame(leg, link, stream, it) }
         for (payload in generateSequence { stream.next(link.outbox, timers.now) }) {
             val pauseMs = limits.pace(payload)
             if (pauseMs > 0) {
@@ -70,9 +71,9 @@ internal class CallMessages(private val session: Session, private val limits: Me
                 break
             }
             val seq = stream.markSent(timers.now)
-            val ackMayWait = stream.ackMayWait(link.outbox)
-            sendFrame(leg, link, stream, "seq" to seq, "text" to payload.text, "ackMayWait" to ackMayWait)
+            bundler.add(seq, payload, stream.ackMayWait(link.outbox))
         }
+        bundler.flush()
         timers.wakeAt(stream.repeatAt)
     }
 
@@ -84,14 +85,9 @@ internal class CallMessages(private val session: Session, private val limits: Me
         link.resolveReceipts(stream.acked, delivered = true)
         val seq = frame.uint32("seq")
         if (seq == 0L) return keepEarlyOffer(leg, link, frame.string("earlyOffer"))
-        val received = Received(Message(frame.string("text"), from).also { it.stream = stream }, stream)
-        val hasRoom = emitter.hasRoom && received.payload.fitsBehind(inbox.map { it.payload })
-        if (leg.end == null && hasRoom && seq == stream.received + 1) {
-            stream.received = seq
-            if (emitter.hasSubscribers) emitter.emit(received.message) else inbox += received
-            if (frame.boolean("ackMayWait")) return stream.delayAck(timers.now)
-        }
-        sendFrame(leg, link, stream)
+        val texts = listOf(frame.string("text")) + frame.strings("moreTexts")
+        val taken = texts.mapIndexed { i, text -> leg.end == null && takeIfNext(stream, seq + i, Message(text, from)) }
+        if (taken.last() && frame.boolean("ackMayWait")) stream.delayAck(timers.now) else sendFrame(leg, link, stream)
     }
 
     /** Called when the call is answered. From then on only the stream of the device in the call matters. */
@@ -116,6 +112,16 @@ internal class CallMessages(private val session: Session, private val limits: Me
         emitter.finish()
     }
 
+    /** Hands a message to the app if it is the next one of its stream and there is room. Returns whether it has. */
+    private fun takeIfNext(stream: Stream, seq: Long, message: Message): Boolean {
+        val received = Received(message.also { it.stream = stream }, stream)
+        val hasRoom = emitter.hasRoom && received.payload.fitsBehind(inbox.map { it.payload })
+        if (!hasRoom || seq != stream.received + 1) return false
+        stream.received = seq
+        if (emitter.hasSubscribers) emitter.emit(message) else inbox += received
+        return true
+    }
+
     private fun keepEarlyOffer(leg: Leg, link: Link, sdp: String) {
         if (leg.takesEarlyOffer && link.isPair) link.earlyOffer = link.earlyOffer ?: sdp.ifEmpty { null }
     }
@@ -123,8 +129,8 @@ internal class CallMessages(private val session: Session, private val limits: Me
     private fun streams(leg: Leg, link: Link) = if (link.seat == null) leg.streams.values else setOfNotNull(link.stream)
 
     /** Each frame acknowledges the texts that have arrived. */
-    private fun sendFrame(leg: Leg, link: Link, stream: Stream, vararg fields: Pair<String, Any>) {
+    private fun sendFrame(leg: Leg, link: Link, stream: Stream, fields: Json = Json.EMPTY) {
         val address = Json.of("invitationId" to leg.id, "peerLegId" to stream.legId, "peer" to link.seat?.member?.user)
-        session.send("callMessage", address + Json.of("ack" to stream.takeAck(), *fields))
+        session.send("callMessage", address + Json.of("ack" to stream.takeAck()) + fields)
     }
 }

@@ -145,6 +145,8 @@ internal class Welcome(json: Json = Json.EMPTY) {
     val hasHistory = json.boolean("history")
     val hasGroups = json.uint32("maxMembers") > 0
     val hasIce = json.boolean("ice")
+    val iceWithRings = json.boolean("iceWithRings")
+    val takesBundles = json.boolean("takesBundles")
     val pushApps = json.children("pushApps").map { PushApp(it.string("name"), it.string("provider")) }
 }
 

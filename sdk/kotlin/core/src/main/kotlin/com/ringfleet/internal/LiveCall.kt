@@ -12,7 +12,6 @@ import kotlinx.coroutines.flow.MutableStateFlow
 internal class LiveCall(private val phone: Phone, records: List<Record>) {
     val session = phone.session
     val media = Media()
-    val ice = IceCache(session.loop, phone.queries)
     val peerJoined = Emitter<Unit>(session.loop)
     val membership = Membership(this, phone.queries)
     val earlyOffer = EarlyOffer(this, phone.limits)
@@ -41,6 +40,7 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
     /** Resolves when [mustUseRelay] is known. The back end decides that for each member of a team. */
     val described = Promise<Unit>(session.loop)
     val mustUseRelay: Boolean get() = legs.any { it.record.relayOnly }
+    val ice = IceCache(session, phone.queries, described)
 
     val isCalleeOffline: Boolean
         get() = state == CallState.SENDING && legs.filter { it.record.outcome == null }.all { it.record.calleeOffline }

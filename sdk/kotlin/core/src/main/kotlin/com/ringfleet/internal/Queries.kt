@@ -109,18 +109,14 @@ internal class Queries(private val session: Session) : SessionPart {
         ask(frameName, push) { fields }
     }
 
-    /** It needs no session, because the call of a push exists before the login. */
-    fun ice(): Promise<Json> = add(Query("queryIce", ice) { Json.EMPTY })
+    /** It needs no session, because the call of a push exists before the login. It never throws. */
+    fun ice(): Promise<Json> = addOrReject(Query("queryIce", ice) { Json.EMPTY })
 
     /** Returns the AddState. It never throws, because a timer may call it. */
     fun askForAdd(frame: Json, timeoutMs: Long?): Promise<Json> {
         val query = Query("add", adds) { frame }
         if (timeoutMs != null) query.timeoutMs = timeoutMs
-        return try {
-            add(query)
-        } catch (error: RingfleetException) {
-            query.answer.apply { reject(error) }
-        }
+        return addOrReject(query)
     }
 
     /** Stops repeating a query, which then gets no answer. */
@@ -171,6 +167,12 @@ internal class Queries(private val session: Session) : SessionPart {
         if (kind !== push || !session.isLoggingIn) session.checkOpen(kind.feature)
         add(Query(frameName, kind, fields))
     }.await()
+
+    private fun addOrReject(query: Query): Promise<Json> = try {
+        add(query)
+    } catch (error: RingfleetException) {
+        query.answer.apply { reject(error) }
+    }
 
     private fun add(query: Query): Promise<Json> {
         if (pending.size >= MAX_PENDING) {

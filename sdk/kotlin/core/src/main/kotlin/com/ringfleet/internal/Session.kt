@@ -72,6 +72,10 @@ internal class Session(
     var welcome: Welcome? = null
         private set
 
+    /** The servers that have come with the last ring on the current connection. */
+    var iceOfRing: DatedIce? = null
+        private set
+
     /** The last Welcome of this session, whose login the next connection resumes. */
     private var resumable: Welcome? = null
     private var missedWelcomes = 0
@@ -257,7 +261,7 @@ internal class Session(
         checkSleep()
         var login = Json.of("minVersion" to 1, "maxVersion" to 1, "user" to user, "device" to device) +
             Json.of("token" to token, "heartbeat" to true, "busy" to busy.remaining(), "groups" to allowsGroups) +
-            Json.of("obeysRelayOnly" to true) + profile
+            Json.of("obeysRelayOnly" to true, "takesBundles" to true, "takesIce" to true) + profile
         if (primary != null) login += Json.of("resume" to true)
         resumable?.let { last ->
             login += Json.of("resume" to true, "stamp" to last.stamp, "missedWelcomes" to missedWelcomes++)
@@ -278,6 +282,8 @@ internal class Session(
         }
         frame.child("welcome")?.let { return receiveWelcome(Welcome(it)) }
         frame.child("token")?.let(tokens::receive)
+        val ice = frame.child("ice")
+        if (ice?.long("requestId") == 0L) iceOfRing = DatedIce(ice, loop.platform.clock.elapsedMs())
         if (primary == null) invitations.receive(frame)
         parts.forEach { it.receive(frame) }
     }
@@ -366,6 +372,7 @@ internal class Session(
     private fun closeConnection() {
         if (dialer.isOpen && welcome == null) backoff.gaveUpLogin()
         welcome = null
+        iceOfRing = null
         attemptUntil = NEVER
         liveness.closed()
         tokens.closed()
