@@ -1,4 +1,5 @@
 import 'add_test.dart';
+import 'bundle_test.dart';
 import 'client_test.dart';
 import 'connect_test.dart';
 import 'early_offer_test.dart';
@@ -12,6 +13,7 @@ Future<void> main(List<String> filters) {
   machineTests();
   clientTests();
   addTests();
+  bundleTests();
   connectTests();
   earlyOfferTests();
   screenTests();

@@ -1,40 +1,46 @@
 import '../ice.dart';
-import '../platform/clock.dart';
 import '../session/queries.dart';
+import '../session/session.dart';
 
-/// Asks the node for the ICE servers of one call, and keeps them for half of their credential's lifetime.
+/// The ICE servers of one call, which come with its ring or answer a query. They are kept for half of their
+/// credential's lifetime.
 final class IceCache {
-  IceCache(this._queries, this._clock);
+  IceCache(this._session, this._queries, this._described);
 
+  final Session _session;
   final Queries _queries;
-  final Clock _clock;
-  Future<IceConfiguration>? _pending;
+  final Future<void> _described;
+  Future<DatedIce>? _pending;
+  DatedIce? _kept;
 
-  /// The times are from the wall clock, because a credential also expires while the device sleeps.
-  ({IceConfiguration configuration, DateTime from, DateTime until})? _kept;
+  DateTime get _now => _session.scheduler.clock.now;
 
   Future<IceConfiguration> get() async {
-    final now = _clock.now;
-    if (_kept case final kept? when !now.isBefore(kept.from) && now.isBefore(kept.until)) return kept.configuration;
-    return _pending ??= _ask().whenComplete(() => _pending = null);
-  }
-
-  Future<IceConfiguration> _ask() async {
-    final askedAt = _clock.now;
-    final answer = await _queries.ask(QueryKind.ice, () => {});
-    final configuration = IceConfiguration(
+    final ice = _ifFresh(_kept) ?? await (_pending ??= _obtain().whenComplete(() => _pending = null));
+    _kept = ice;
+    return IceConfiguration(
       servers: List.unmodifiable([
-        for (final server in answer.objects('servers'))
+        for (final server in ice.frame.objects('servers'))
           IceServer(
             List.unmodifiable(server.strings('urls')),
             username: server.string('username'),
             credential: server.string('credential'),
           ),
       ]),
-      relayOnly: answer.flag('relayOnly'),
+      relayOnly: ice.frame.flag('relayOnly'),
     );
-    final until = askedAt.add(Duration(milliseconds: answer.integer('ttlMs') ~/ 2));
-    _kept = (configuration: configuration, from: askedAt, until: until);
-    return configuration;
+  }
+
+  Future<DatedIce> _obtain() async {
+    // The servers of a ring arrive before the view that describes the call.
+    if (_session.welcome?.iceWithRings ?? false) await _described;
+    final askedAt = _now;
+    return _ifFresh(_session.iceOfRing) ?? (frame: await _queries.ask(QueryKind.ice, () => {}), at: askedAt);
+  }
+
+  DatedIce? _ifFresh(DatedIce? ice) {
+    if (ice == null) return null;
+    final age = _now.difference(ice.at);
+    return !age.isNegative && age.inMilliseconds < ice.frame.integer('ttlMs') ~/ 2 ? ice : null;
   }
 }

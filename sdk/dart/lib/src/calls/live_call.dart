@@ -39,7 +39,7 @@ final class LiveCall implements Call {
 
   /// An event after each step until the call has an outcome, also after a step that the app does not see.
   final stepped = Events<void>();
-  late final ice = IceCache(_phone.queries, clock);
+  late final ice = IceCache(_session, _phone.queries, described);
   final _media = Media();
   final _inbox = Inbox();
   final _earlyOffers = EarlyOffers();
@@ -333,11 +333,14 @@ final class LiveCall implements Call {
     if (exchange == null || (outcome == null ? leg.end != null : leg != _main)) return;
     exchange.acknowledge(link.outbox, message.integer('ack'), _now);
     if (message.optionalInteger('seq') case final seq?) {
-      final isTaken = leg.end == null && _inbox.offer(exchange, seq, message.string('text'), from);
+      var isTaken = false;
+      for (final (i, text) in [message.string('text'), ...message.strings('moreTexts')].indexed) {
+        isTaken = leg.end == null && _inbox.offer(exchange, seq + i, text, from);
+      }
       if (isTaken && message.flag('ackMayWait')) {
         exchange.delayAck(_now);
       } else {
-        _sendMessage(leg, link, exchange);
+        _sendAck(leg, link, exchange);
       }
     }
     update();
@@ -387,7 +390,9 @@ final class LiveCall implements Call {
           return;
         }
         _earlyOffers.markSent(exchange);
-        _sendMessage(leg, pair, exchange, {'earlyOffer': offer.text});
+        _session.send({
+          'callMessage': {..._takeAck(leg, pair, exchange), 'earlyOffer': offer.text},
+        });
       }
     }
   }
@@ -404,7 +409,7 @@ final class LiveCall implements Call {
     for (final link in leg.roster?.links ?? [pair]) {
       for (final exchange in _exchanges(leg, link)) {
         if (exchange.ackAt == null) continue;
-        if (!onlyDue || _session.scheduler.isDue(exchange.ackAt)) _sendMessage(leg, link, exchange);
+        if (!onlyDue || _session.scheduler.isDue(exchange.ackAt)) _sendAck(leg, link, exchange);
       }
     }
   }
@@ -449,23 +454,23 @@ final class LiveCall implements Call {
       }
       final ackMayWait = exchange.ackMayWait(link.outbox);
       final seq = exchange.markSent(_now);
-      _sendMessage(leg, link, exchange, {'seq': seq, 'text': message.text, 'ackMayWait': ackMayWait});
+      final frame = {..._takeAck(leg, link, exchange), 'seq': seq, 'text': message.text, 'ackMayWait': ackMayWait};
+      _session.sendText(frame, bytes: message.bytes);
     }
     if (exchange.repeatAt case final time?) _session.scheduler.wakeAt(time);
   }
 
-  /// Each message has the current acknowledgement.
-  void _sendMessage(Leg leg, Link link, Exchange exchange, [Frame fields = const {}]) {
+  void _sendAck(Leg leg, Link link, Exchange exchange) => _session.send({'callMessage': _takeAck(leg, link, exchange)});
+
+  /// Returns the fields that each CallMessage has. No acknowledgement waits after that, because they include it.
+  Frame _takeAck(Leg leg, Link link, Exchange exchange) {
     exchange.ackAt = null;
-    _session.send({
-      'callMessage': {
-        'invitationId': leg.id,
-        'peerLegId': exchange.legId,
-        'peer': link.seat?.member.user,
-        'ack': exchange.received,
-        ...fields,
-      },
-    });
+    return {
+      'invitationId': leg.id,
+      'peerLegId': exchange.legId,
+      'peer': link.seat?.member.user,
+      'ack': exchange.received,
+    };
   }
 
   /// Tells the app what has changed.

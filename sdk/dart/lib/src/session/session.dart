@@ -6,6 +6,7 @@ import '../platform/clock.dart';
 import '../platform/log.dart';
 import '../platform/network.dart';
 import '../platform/program.dart';
+import '../wire/bundle.dart';
 import '../wire/endings.dart';
 import '../wire/json.dart';
 import '../wire/welcome.dart';
@@ -21,6 +22,9 @@ const _loggedOut = RingfleetException(ErrorCode.loggedOut, 'logout() was called'
 
 /// The session of each client. An app's own implementation of a client has none.
 final sessionOf = Expando<Session>();
+
+/// An Ice frame. Its time is from the wall clock, because a credential also expires while the device sleeps.
+typedef DatedIce = ({Json frame, DateTime at});
 
 /// The login of one device, over as many connections as it takes. Its [parts] handle the frames.
 final class Session {
@@ -64,6 +68,7 @@ final class Session {
   final Addresses _addresses;
   final String _givenUser;
   final _backoff = Backoff();
+  late final _bundler = Bundler((bundle) => _dialer?.send(encodeFrame({'callMessage': bundle})));
 
   /// Whether a first login that reaches no node, or gets no token, is tried again. Agora's interface does not do that.
   bool retriesLogin = true;
@@ -74,6 +79,9 @@ final class Session {
 
   /// The first Welcome of the current connection.
   Welcome? welcome;
+
+  /// The servers that have come with the last ring on the current connection.
+  DatedIce? iceOfRing;
   Welcome? _lastWelcome;
   Dialer? _dialer;
   Completer<void>? _login;
@@ -114,8 +122,15 @@ final class Session {
 
   /// Sends a frame, and returns false if there is no connection to send it on.
   bool send(Frame frame) {
+    _bundler.flush();
     if (welcome != null) _dialer?.send(encodeFrame(frame));
     return welcome != null;
+  }
+
+  /// Sends a CallMessage whose text has [bytes]. It may share its frame with the texts that follow at once.
+  void sendText(Frame message, {required int bytes}) {
+    if (welcome?.takesBundles ?? false) return _bundler.add(message, bytes: bytes, maxBytes: limits.maxMessageBytes);
+    send({'callMessage': message});
   }
 
   /// Logs in, unless [isWanted] is false by the time that the socket opens. A login may log out another device.
@@ -281,6 +296,8 @@ final class Session {
       'device': device,
       'token': token,
       'heartbeat': true,
+      'takesBundles': true,
+      'takesIce': true,
       ...profile,
       if (resume) ...{'resume': true, 'stamp': limits.stamp, 'missedWelcomes': _missedWelcomes++},
     };
@@ -308,6 +325,9 @@ final class Session {
       _each((part) => part.stayedConnected());
     }
     if (frame.object('welcome') case final json?) return _welcomed(Welcome(json));
+    if (frame.object('ice') case final ice? when ice.integer('requestId') == 0) {
+      iceOfRing = (frame: ice, at: scheduler.clock.now);
+    }
     _each((part) => part.receive(frame));
     liveness.check();
     if (_inBackground) changed();
@@ -396,9 +416,10 @@ final class Session {
   void _awaitLinger() => _lingerTimer = scheduler.after(limits.linger, () => _each((part) => part.lingerPassed()));
 
   void _closeConnection() {
+    _bundler.flush();
     if (welcome == null && (_dialer?.isOpen ?? false)) _backoff.abandonedLogin(scheduler.now);
     _dialer?.close();
-    _dialer = welcome = null;
+    _dialer = welcome = iceOfRing = null;
     _maybeSlept = false;
     _attemptTimer?.cancel();
     _retryTimer?.cancel();

@@ -30,5 +30,7 @@ extension type const Welcome(Json _json) {
   bool get hasHistory => _json.flag('history');
   bool get hasGroups => _json.integer('maxMembers') > 0;
   bool get hasIce => _json.flag('ice');
+  bool get iceWithRings => _json.flag('iceWithRings');
+  bool get takesBundles => _json.flag('takesBundles');
   Iterable<Json> get pushApps => _json.objects('pushApps');
 }
