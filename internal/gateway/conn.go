@@ -169,7 +169,7 @@ func (c *conn) enqueue(f wire.ServerFrame, ice *wire.Reply) (slow bool, err erro
 	if err := c.appendFrame(f); err != nil {
 		return false, err
 	}
-	if onlyFreesMemory(f.Down.Notice) && c.out.frames == 1 {
+	if onlyFreesMemory(&f.Down) && c.out.frames == 1 {
 		c.g.postponed.addLocked(c)
 	} else {
 		c.queueLocked()

@@ -12,10 +12,14 @@ import (
 // go out in one write. It is well below the 2 s after which a client with an unsettled invitation pings.
 const maxPostponed = 250 * time.Millisecond
 
-// onlyFreesMemory reports whether a notice tells a device nothing except that it may forget an invitation. That holds
-// only for an accepted invitation, which is settled after both devices have reported their outcome. For any other
-// outcome, the notice may be the first that the device learns of it.
-func onlyFreesMemory(n *protocol.Notice) bool {
+// onlyFreesMemory reports whether a frame tells a device nothing except that it may forget an invitation or a leg. Of
+// invitations that holds only for an accepted one, which is settled after both devices have reported their outcome. For
+// any other outcome, the notice may be the first that the device learns of it.
+func onlyFreesMemory(down *protocol.Down) bool {
+	if t := down.Talk; t != nil {
+		return t.View != nil && t.View.OnlySettles
+	}
+	n := down.Notice
 	return n != nil && n.Settled &&
 		(n.Local == invitation.LocalAcceptedByRemote || n.Remote == invitation.RemoteAccepted)
 }

@@ -50,3 +50,19 @@ func TestSettledNoticeTravelsWithTheNextFrame(t *testing.T) {
 		}
 	})
 }
+
+// The last view of a leg waits, too, unless it is the first that has the end.
+func TestSettledViewTravelsWithTheNextFrame(t *testing.T) {
+	for onlySettles, want := range map[bool]time.Duration{true: 250 * time.Millisecond, false: 0} {
+		bubble(t, nil, func(w *world) {
+			c := w.online("alice")
+			view := &protocol.LegView{ID: bundleID, LegID: 1, Settled: true, OnlySettles: onlySettles}
+			begin := time.Now()
+			w.g.Deliver(1, protocol.Down{Talk: &protocol.Talk{View: view}})
+			c.receive()
+			if took := time.Since(begin); took != want {
+				t.Errorf("only settles: %v: it took %v, want %v", onlySettles, took, want)
+			}
+		})
+	}
+}

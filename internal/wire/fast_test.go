@@ -112,12 +112,14 @@ func TestFastChecksUTF8(t *testing.T) {
 
 const invalidText = "\xff"
 
-// replaceTexts replaces each string in m by invalidText. It skips lists, which no frame of the fast path has.
+// replaceTexts replaces each string in m by invalidText.
 func replaceTexts(m protoreflect.Message) {
 	for field, value := range m.Range {
 		switch {
 		case field.IsList() && field.Kind() == protoreflect.MessageKind:
 			replaceTexts(value.List().Get(0).Message())
+		case field.IsList() && field.Kind() == protoreflect.StringKind:
+			value.List().Set(0, protoreflect.ValueOfString(invalidText))
 		case field.IsList():
 		case field.Kind() == protoreflect.StringKind:
 			m.Set(field, protoreflect.ValueOfString(invalidText))

@@ -36,7 +36,8 @@ func (l *leg) inform(s *Step, last bool) {
 		}
 		if asks || hasNews || p.replyDue {
 			hasAsked := p.ackComing && !p.sendNow // the Syncs of the two homes have crossed
-			needsAck := !p.acked && !l.former(p) && !hasAsked
+			bothEnded := l.stage.over() && p.done // such a Sync is not repeated; see askAt
+			needsAck := !p.acked && !l.former(p) && !hasAsked && !bothEnded
 			wantsReply := asks || needsAck || l.mustTellInviter(s.Now, p)
 			l.sendSync(s, p, wantsReply && !last)
 		}

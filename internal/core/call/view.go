@@ -85,7 +85,7 @@ func (l *leg) show(s *Step, settled bool) {
 		l.peers[i].shownAs = l.peers[i].switches()
 	}
 	v := l.view(s.Now)
-	v.Settled = settled
+	v.Settled, v.OnlySettles = settled, settled && k.endShown && l.stage == ended
 	if showEnd {
 		v.End = l.endToShow(s.Now)
 	}

@@ -128,6 +128,8 @@ type LegView struct {
 	// SamePaths says that neither this device nor another one has a new connection since the last view. So this view is
 	// no reason to repeat texts.
 	SamePaths bool
+	// OnlySettles is not sent. It is set with Settled if the device has got the end before, so the view is not urgent.
+	OnlySettles bool
 }
 
 // PeerLeg is a leg of the other side.

@@ -22,6 +22,7 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/cluster/placement"
+	"github.com/ringfleet/ringfleet/ice"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
@@ -46,6 +47,36 @@ func TestAWholeCallsMessagesBetweenNodes(t *testing.T) {
 		pair.call(t)
 		if got := network.take(); !maps.Equal(got, want) {
 			t.Errorf("the messages are\n%v, want\n%v", got, want)
+		}
+	})
+}
+
+// TestAWholeCallsFrames lets each side send its texts in one go, as an app does with the candidates that it has gathered
+// during the ring. Both users have their entries in the directory on their own nodes.
+func TestAWholeCallsFrames(t *testing.T) {
+	want := map[string]int{
+		"> send": 1, "> accept": 1, "> word": 4, "< answer": 2, "< local": 3, "< remote": 3, // the handshake
+		"< ice":         2,
+		"> leg":         9, // each side opens, answers, has media and ends; the callee is busy earlier
+		"< leg":         8, // each side is paired, gets a ticket, sees the end and settles
+		"> callMessage": 3, // two bundles; the second one acknowledges the first
+		"< callMessage": 3,
+	}
+	wantSyncs := 13 // 3 to pair the legs, 4 for the answer, 3 for the media, 3 for the hang-up
+	// With one thread, a client's writer runs only after its app has sent all texts.
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	synctest.Test(t, func(t *testing.T) {
+		network := &orderedNetwork{messages: map[string]int{}}
+		pair := startPair(t, link.NetworkOptions{Fault: network.carry}, "a", "b")
+		pair.inOneGo = true
+		network.take()
+		pair.frames.take()
+		pair.call(t)
+		if got := pair.frames.take(); !maps.Equal(got, want) {
+			t.Errorf("the frames are\n%v, want\n%v", got, want)
+		}
+		if got := network.take()["call sync"]; got != wantSyncs {
+			t.Errorf("the legs send %d Syncs, want %d", got, wantSyncs)
 		}
 	})
 }
@@ -101,6 +132,8 @@ var renewsLeases = regexp.MustCompile(`^internal/(core/lease\.|peer/peerwire\.(p
 type callingPair struct {
 	caller, callee *client.Client
 	rings          chan *client.Call
+	frames         frameCounter
+	inOneGo        bool // each side sends its texts without a pause
 }
 
 // call makes a whole call. Its steps are apart in time, so that the scheduler cannot change which frames a node gets
@@ -123,14 +156,20 @@ func (p *callingPair) call(t *testing.T) {
 	must(nil, incoming.Accept(t.Context(), ""))
 	must(outgoing.Answered(t.Context()))
 	for _, sides := range [][2]*client.Call{{outgoing, incoming}, {incoming, outgoing}} {
-		for i := range 9 { // a description and eight candidates
+		texts := slices.Repeat([]string{strings.Repeat("a=x\r\n", 40)}, 9) // a description and eight candidates
+		texts[0] = strings.Repeat("a=x\r\n", 1_200)
+		together := 1
+		if p.inOneGo {
+			together = len(texts)
+		}
+		for batch := range slices.Chunk(texts, together) {
 			time.Sleep(step)
-			size := 200
-			if i == 0 {
-				size = 6_000
+			for _, text := range batch {
+				must(nil, sides[0].Send(text))
 			}
-			must(nil, sides[0].Send(strings.Repeat("a=x\r\n", size/5)))
-			must(sides[1].Receive(t.Context()))
+			for range batch {
+				must(sides[1].Receive(t.Context()))
+			}
 		}
 	}
 	for _, side := range []*client.Call{outgoing, incoming} {
@@ -148,7 +187,8 @@ func (p *callingPair) call(t *testing.T) {
 // the directory is on a node of its own.
 func startPair(t *testing.T, options link.NetworkOptions, names ...string) *callingPair {
 	t.Helper()
-	nodes := testnode.StartCluster(t, options, ringfleet.Config{}, names...)
+	config := ringfleet.Config{TURN: ice.Config{URLs: []string{"stun:stun.example.com"}}}
+	nodes := testnode.StartCluster(t, options, config, names...)
 	time.Sleep(time.Minute)
 	table, err := placement.New(names)
 	if err != nil {
@@ -162,11 +202,9 @@ func startPair(t *testing.T, options link.NetworkOptions, names ...string) *call
 			}
 		}
 	}
-	p := &callingPair{
-		caller: dialJSON(t, nodes[0], ownedBy(2, "alice")),
-		callee: dialJSON(t, nodes[1%len(nodes)], ownedBy(3, "bob")),
-		rings:  make(chan *client.Call, 1),
-	}
+	p := &callingPair{rings: make(chan *client.Call, 1)}
+	p.caller = dialCounted(t, nodes[0], ownedBy(2, "alice"), &p.frames)
+	p.callee = dialCounted(t, nodes[1%len(nodes)], ownedBy(3, "bob"), &p.frames)
 	p.callee.OnCall(func(call *client.Call) { p.rings <- call })
 	time.Sleep(time.Second)
 	return p
@@ -174,11 +212,19 @@ func startPair(t *testing.T, options link.NetworkOptions, names ...string) *call
 
 func dialJSON(t *testing.T, node *ringfleet.Node, user invitation.User) *client.Client {
 	t.Helper()
+	return dialCounted(t, node, user, new(frameCounter))
+}
+
+func dialCounted(t *testing.T, node *ringfleet.Node, user invitation.User, frames *frameCounter) *client.Client {
+	t.Helper()
 	server := testnode.Serve(t, node)
 	t.Cleanup(server.Close)
 	carrier := &client.WebSocket{
 		URLs: []string{"ws://127.0.0.1"}, JSON: true,
-		NetDial: func(context.Context, string, string) (net.Conn, error) { return server.Dial() },
+		NetDial: func(context.Context, string, string) (net.Conn, error) {
+			conn, err := server.Dial()
+			return &countedConn{Conn: conn, frames: frames}, err
+		},
 	}
 	return testnode.Dial(t, carrier, client.Options{User: user, Device: "phone", Joinable: true})
 }

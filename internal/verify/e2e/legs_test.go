@@ -146,12 +146,12 @@ func TestLegsTalkAndHangUp(t *testing.T) {
 		}
 		alice.leg.End = &end
 		alice.report()
-		alice.view(func(v *protocol.LegView) bool { return v.Settled })
-		bob.view(func(v *protocol.LegView) bool { return v.Settled })
 		w.after(start, end.Talk)
 		if w.isBusy("alice") || w.isBusy("bob") {
 			w.t.Error("after the call a user is busy")
 		}
+		alice.view(func(v *protocol.LegView) bool { return v.Settled })
+		bob.view(func(v *protocol.LegView) bool { return v.Settled })
 	})
 }
 
