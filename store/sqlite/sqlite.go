@@ -19,6 +19,7 @@ import (
 	"modernc.org/sqlite"
 
 	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
+	"github.com/ringfleet/ringfleet/internal/storage/stmtcache"
 	"github.com/ringfleet/ringfleet/internal/sys/files/redact"
 	"github.com/ringfleet/ringfleet/store"
 )
@@ -135,5 +136,5 @@ func (c connector) Connect(ctx context.Context) (driver.Conn, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open %s: %w", c.file.path, err)
 	}
-	return conn, nil
+	return stmtcache.Wrap(conn), nil
 }

@@ -36,22 +36,31 @@ func (b *batch[Key]) add(key Key, row ...any) {
 func (b *batch[Key]) write(ctx context.Context, tx *sql.Tx, d Dialect, statement string) error {
 	size := maxBatchRows
 	if d == SQLite {
-		size = 1 // SQLite has no round trips to save
+		size = 1 // SQLite has no round trips to save, and its connections keep the compiled statement for one row
 	}
+	var filled string
+	var filledRows int
 	for _, round := range b.rounds {
 		for rows := range slices.Chunk(round, size) {
-			var args arguments
-			tuples := make([]string, len(rows))
-			for i, row := range rows {
-				tuples[i] = "(" + args.add(row...) + ")"
+			if len(rows) != filledRows {
+				filled, filledRows = fill(statement, rows), len(rows)
 			}
-			filled := strings.Replace(statement, "{rows}", strings.Join(tuples, ", "), 1)
-			if _, err := tx.ExecContext(ctx, filled, args...); err != nil {
+			if _, err := tx.ExecContext(ctx, filled, slices.Concat(rows...)...); err != nil {
 				return err
 			}
 		}
 	}
 	return nil
+}
+
+// fill replaces {rows} in a statement with the placeholders for some rows.
+func fill(statement string, rows [][]any) string {
+	var args arguments
+	tuples := make([]string, len(rows))
+	for i, row := range rows {
+		tuples[i] = "(" + args.add(row...) + ")"
+	}
+	return strings.Replace(statement, "{rows}", strings.Join(tuples, ", "), 1)
 }
 
 // arguments are the parameters of a statement.
