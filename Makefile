@@ -483,16 +483,16 @@ hold: ## Kill, restart and pause a node while HOLD invitations ring: each must g
 	if [ -n "$$failed" ]; then echo "failed:$$failed"; exit 1; fi
 
 .PHONY: bench
-bench: first-word ## Measure the first word, and compare CPU time and delay with nats-server and centrifuge (four minutes a run, on an idle machine)
-	cd tools/beside && go run . --runs $(RUNS)
+bench: $(if $(ONLY),,first-word) ## Measure the first word, and compare with nats-server, centrifuge and Kamailio (on an idle machine; ONLY='whole call, . node' selects, COMMIT=HEAD~1 compares)
+	cd tools/beside && go run . --only '$(ONLY)' --commit '$(COMMIT)'
 
 .PHONY: first-word
 first-word: sdk/js/node_modules/.package-lock.json ## Measure the time from Accept until two browsers hear each other (needs Chromium; COMMIT=6d1b74f0 compares)
 	cd sdk/js && npm run --silent bench -- $(if $(COMMIT),--beside $(COMMIT))
 
 .PHONY: bench-smoke
-bench-smoke: ## The same in some seconds, to see that it works
-	cd tools/beside && go vet ./... && go run . --runs 1 --pairs 64 --warm 100ms --duration 300ms
+bench-smoke: ## Run the comparison of make bench for some seconds, to see that it works (needs kamailio and kamailio-websocket-modules)
+	cd tools/beside && go vet ./... && go run . --pairs 64 --warm 100ms --turn 150ms --rounds 2
 
 .PHONY: relay-bench
 relay-bench: ## Measure the relay's CPU time per packet, and video calls per core (30 s, on an idle machine; RELAYED=50)

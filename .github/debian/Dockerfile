@@ -14,10 +14,10 @@ COPY --from=micromamba /bin/micromamba /usr/local/bin/
 ENV LANG=C.UTF-8 JAVA_HOME=/opt/java/openjdk PATH=/opt/java/openjdk/bin:/opt/maven/bin:$PATH
 RUN ldconfig # registers libpython
 COPY run /opt/.ci/run
-# The last packages are for `make k8s-test` and `make js-sound`. .ci/run leaves them out, because containerd and
-# PulseAudio would start services.
+# The last packages are for `make k8s-test`, `make js-sound` and `make bench-smoke`. .ci/run leaves them out, because
+# containerd, PulseAudio and Kamailio would start services.
 RUN bash /opt/.ci/run install \
   && apt-get install -q -y --no-install-recommends containerd runc containernetworking-plugins iptables \
-    pulseaudio espeak-ng
+    pulseaudio espeak-ng kamailio kamailio-websocket-modules
 # The tests run as root, but the checkout belongs to the runner's user.
 RUN git config --system safe.directory '*'

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -9,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -62,8 +64,7 @@ func start(ctx context.Context, dir string, s server, nodes int, k kind) (*clust
 func (c *cluster) launch(dir, path string, args []string) {
 	cmd := exec.Command(path, args...)
 	cmd.Dir = dir
-	log := fleet.NewLog(filepath.Join(dir, fmt.Sprintf("node-%d.log", len(c.processes))))
-	_ = os.Remove(log.Path()) // an earlier cluster may have left it
+	log := fleet.NewLog(filepath.Join(dir, "node-"+rand.Text()+".log"))
 	p, err := fleet.Spawn(cmd, log, 0)
 	if err != nil {
 		c.cancel(err)
@@ -105,26 +106,42 @@ func (c *cluster) reservePlaces(nodes int) error {
 	return nil
 }
 
-// stop kills the nodes, and waits for their end.
+// stop kills the nodes with the processes that they have forked, and waits for the end of the nodes.
 func (c *cluster) stop() {
 	for _, p := range c.processes {
-		_ = p.Kill() // fails if it has ended
+		_ = unix.Kill(-p.PID(), unix.SIGKILL) // each node leads a process group; fails if that is empty
+		<-p.Exited()
 	}
 	for _, release := range c.releases {
 		release()
 	}
 }
 
-// cpu returns the CPU time that the nodes have used, from Linux's clock for each process (clock_getcpuclockid).
+// cpu returns the CPU time that the nodes and the processes that they have forked have used, from Linux's clock for each
+// process (clock_getcpuclockid).
 func (c *cluster) cpu() (sum time.Duration, err error) {
-	for _, p := range c.processes {
+	entries, err := os.ReadDir("/proc")
+	if err != nil {
+		return 0, err
+	}
+	for _, entry := range entries {
+		pid, err := strconv.Atoi(entry.Name())
+		if err != nil || !c.owns(pid) {
+			continue
+		}
 		var t unix.Timespec
-		if err := unix.ClockGettime(^int32(p.PID())<<3|2, &t); err != nil {
+		if err := unix.ClockGettime(^int32(pid)<<3|2, &t); err != nil {
 			return 0, os.NewSyscallError("clock_gettime", err)
 		}
 		sum += time.Duration(t.Nano())
 	}
-	return sum, nil
+	return sum, context.Cause(c.ctx)
+}
+
+// owns reports whether a process is in the process group of one of the nodes.
+func (c *cluster) owns(pid int) bool {
+	group, err := unix.Getpgid(pid)
+	return err == nil && slices.ContainsFunc(c.processes, func(p *fleet.Process) bool { return p.PID() == group })
 }
 
 // get reports whether a node's status page has answered with 200. If the argument `into` is not nil, the page's JSON is

@@ -23,7 +23,7 @@ var content = strings.Repeat(".", 64)
 // ringfleet returns a server for a build of the node, whose users speak the binary encoding or JSON.
 func ringfleet(name string, node program, json bool) server {
 	return server{
-		name: name, program: node, clusters: true, whole: true, args: ringfleetArgs, ready: ringfleetReady,
+		name: name, program: node, plays: always, args: ringfleetArgs, ready: ringfleetReady,
 		connect: func(ctx context.Context, caller, callee user) (pair, error) {
 			if caller.whole {
 				return connectWhole(ctx, caller, callee, json)
