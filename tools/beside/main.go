@@ -55,7 +55,7 @@ func main() {
 	flag.DurationVar(&o.warm, "warm", time.Second, "load on each server before its first turn")
 	flag.DurationVar(&o.turn, "turn", 500*time.Millisecond, "how long a server gets calls before the next server does")
 	flag.IntVar(&o.rounds, "rounds", 12, "turns of each server in each setup")
-	flag.Func("only", "measure only the rows whose \"setup, server\" matches this `regexp`, for example 'whole call, . node'",
+	flag.Func("only", "measure only the setups and servers that match this `regexp`, such as 'whole call, . node'",
 		func(text string) (err error) {
 			o.only, err = regexp.Compile(text)
 			return err
@@ -106,6 +106,6 @@ func compare(ctx context.Context, o options) error {
 			return fmt.Errorf("%s: %w", s.name, err)
 		}
 	}
-	printTable(os.Stdout, setups)
+	printTable(setups)
 	return nil
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"io"
 	"slices"
 	"time"
 )
@@ -41,29 +40,29 @@ func spread(r, base *row) string {
 }
 
 // printTable prints the figures of all rows. A ratio compares a row with the first row of its setup.
-func printTable(w io.Writer, setups []*setup) {
-	fmt.Fprint(w, "\n| setup | server | CPU for a call | in half of the rounds | calls/s | median | p99 |\n",
+func printTable(setups []*setup) {
+	fmt.Print("\n| setup | server | CPU for a call | in half of the rounds | calls/s | median | p99 |\n",
 		"|---|---|---|---|---|---|---|\n")
 	for _, s := range setups {
 		first := s.rows[0]
 		base := resultOf(first.turns...)
-		fmt.Fprintf(w, "| %s | %s | %.0f µs | | %.0f | %.2f ms | %.1f ms |\n",
+		fmt.Printf("| %s | %s | %.0f µs | | %.0f | %.2f ms | %.1f ms |\n",
 			s.name, first.server.name, base.cpu, base.perSecond, base.median, base.p99)
 		for _, r := range s.rows[1:] {
 			own := resultOf(r.turns...)
-			fmt.Fprintf(w, "| | %s | %.0f µs (%.2f ×) | %s | %.0f (%.2f ×) | %.2f ms (%.2f ×) | %.1f ms (%.2f ×) |\n",
+			fmt.Printf("| | %s | %.0f µs (%.2f ×) | %s | %.0f (%.2f ×) | %.2f ms (%.2f ×) | %.1f ms (%.2f ×) |\n",
 				r.server.name, own.cpu, own.cpu/base.cpu, spread(r, first), own.perSecond, own.perSecond/base.perSecond,
 				own.median, own.median/base.median, own.p99, own.p99/base.p99)
 		}
 	}
 	if slices.ContainsFunc(setups, (*setup).hasKamailio) {
-		printKamailio(w, setups)
+		printKamailio(setups)
 	}
 }
 
 // printKamailio prints Kamailio's CPU time as a multiple of the CPU time of each server that follows it in the table.
-func printKamailio(w io.Writer, setups []*setup) {
-	fmt.Fprint(w, "\nKamailio plays its best case: the candidates are inside the descriptions, and it authenticates nobody.\n",
+func printKamailio(setups []*setup) {
+	fmt.Print("\nKamailio plays its best case: the candidates are inside the descriptions, and it authenticates nobody.\n",
 		"\n| setup | beside | Kamailio's CPU time | in half of the rounds |\n|---|---|---|---|\n")
 	for _, s := range setups {
 		kamailio := s.kamailio()
@@ -71,7 +70,7 @@ func printKamailio(w io.Writer, setups []*setup) {
 			continue
 		}
 		for _, r := range s.rows[slices.Index(s.rows, kamailio)+1:] {
-			fmt.Fprintf(w, "| %s | %s | %.2f × | %s |\n",
+			fmt.Printf("| %s | %s | %.2f × | %s |\n",
 				s.name, r.server.name, resultOf(kamailio.turns...).cpu/resultOf(r.turns...).cpu, spread(kamailio, r))
 		}
 	}

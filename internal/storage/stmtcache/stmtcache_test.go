@@ -39,7 +39,10 @@ func open(t *testing.T) *sql.Conn {
 	conn, err := db.Conn(t.Context())
 	must(t, err)
 	t.Cleanup(func() { must(t, conn.Close()) })
-	_, err = conn.ExecContext(t.Context(), `CREATE TABLE numbers (n INTEGER PRIMARY KEY); INSERT INTO numbers VALUES (1), (2), (3)`)
+	_, err = conn.ExecContext(
+		t.Context(),
+		`CREATE TABLE numbers (n INTEGER PRIMARY KEY); INSERT INTO numbers VALUES (1), (2), (3)`,
+	)
 	must(t, err)
 	return conn
 }
@@ -94,7 +97,10 @@ func TestAKeptStatementFollowsTheSchema(t *testing.T) {
 	if err := conn.QueryRowContext(t.Context(), from, 1).Scan(new(int)); err == nil {
 		t.Error("the query has found a table that was dropped")
 	}
-	_, err = conn.ExecContext(t.Context(), `CREATE TABLE numbers (other TEXT, n INTEGER); INSERT INTO numbers VALUES ('', 7)`)
+	_, err = conn.ExecContext(
+		t.Context(),
+		`CREATE TABLE numbers (other TEXT, n INTEGER); INSERT INTO numbers VALUES ('', 7)`,
+	)
 	must(t, err)
 	if n := first(t, conn, from, 1); n != 7 {
 		t.Errorf("got %d, want 7", n)
