@@ -57,6 +57,28 @@ func (h *Host) Invitation(ctx context.Context, id invitation.ID) (*Invitation, e
 	return awaitReply(ctx, h, l.reply)
 }
 
+// Invitations is [Host.Invitation] for several ids, in any order and without the missing invitations. It asks all
+// actors before it waits for the first reply, because each wait costs a switch of goroutines.
+func (h *Host) Invitations(ctx context.Context, ids []invitation.ID) ([]*Invitation, error) {
+	l, asked := inspect[Invitation]{make(chan *Invitation, len(ids))}, 0
+	for _, id := range ids {
+		if h.invitations.TellLive(id, l) {
+			asked++
+		}
+	}
+	all := make([]*Invitation, 0, asked)
+	for range asked {
+		found, err := awaitReply(ctx, h, l.reply)
+		if err != nil {
+			return nil, err
+		}
+		if found != nil {
+			all = append(all, found)
+		}
+	}
+	return all, nil
+}
+
 // Places returns the last known locations of the devices of a user in this node's part of the directory.
 func (h *Host) Places(u invitation.User) []facts.Recipient { return h.directory.places(u) }
 

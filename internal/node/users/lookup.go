@@ -365,12 +365,24 @@ func deviceOf(p *peerpb.DeviceName) facts.Device {
 }
 
 func (u *Users) knownInvitation(ctx context.Context, id invitation.ID) (*peerwire.Known, error) {
-	known := new(peerwire.Known)
 	found, err := u.Homes.Invitation(ctx, id)
-	if err == nil && found != nil && found.View.Terms != nil {
-		known.Invitations = []peerwire.KnownInvitation{{View: found.View, Sent: found.Sent, Reached: found.Reached}}
+	return knownOf(found), err
+}
+
+// knownOf leaves out the invitations that are nil or have no terms. It sorts the others by id, because
+// [peerwire.Known.Add] would otherwise move half of its list for each of them.
+func knownOf(found ...*homes.Invitation) *peerwire.Known {
+	found = slices.DeleteFunc(found, func(i *homes.Invitation) bool { return i == nil || i.View.Terms == nil })
+	slices.SortFunc(found, func(a, b *homes.Invitation) int { return a.View.Terms.ID.Compare(b.View.Terms.ID) })
+	known := new(peerwire.Known)
+	known.Invitations = slices.Grow(known.Invitations, len(found))
+	for _, i := range found {
+		known.Invitations = append(
+			known.Invitations,
+			peerwire.KnownInvitation{View: i.View, Sent: i.Sent, Reached: i.Reached},
+		)
 	}
-	return known, err
+	return known
 }
 
 func (u *Users) knownDevice(ctx context.Context, d facts.Device) (*peerwire.Known, error) {
@@ -386,14 +398,9 @@ func (u *Users) knownDevice(ctx context.Context, d facts.Device) (*peerwire.Know
 	for i := range found.Incoming {
 		known.Add(&peerwire.Known{Invitations: []peerwire.KnownInvitation{{View: found.Incoming[i]}}})
 	}
-	for _, id := range found.Outgoing {
-		sent, err := u.knownInvitation(ctx, id)
-		if err != nil {
-			return known, err
-		}
-		known.Add(sent)
-	}
-	return known, nil
+	outgoing, err := u.Homes.Invitations(ctx, found.Outgoing)
+	known.Add(knownOf(outgoing...))
+	return known, err
 }
 
 // Answer returns the answer to a device's query for an invitation that its home does not know. It looks the invitation

@@ -38,6 +38,7 @@ type KnownInvitation struct {
 // Add adds the result of another node. If both have an invitation, the later stage wins.
 func (k *Known) Add(other *Known) {
 	k.Devices = append(k.Devices, other.Devices...)
+	k.Invitations = slices.Grow(k.Invitations, len(other.Invitations))
 	for _, o := range other.Invitations {
 		i, there := slices.BinarySearchFunc(k.Invitations, o, func(a, b KnownInvitation) int {
 			return a.View.Terms.ID.Compare(b.View.Terms.ID)
