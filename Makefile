@@ -494,6 +494,10 @@ first-word: sdk/js/node_modules/.package-lock.json ## Measure the time from Acce
 bench-smoke: ## Run the comparison of make bench for some seconds, to see that it works (needs kamailio and kamailio-websocket-modules)
 	cd tools/beside && go vet ./... && go run . --pairs 64 --warm 100ms --turn 150ms --rounds 2
 
+.PHONY: features
+features: ## Time each feature through each interface at two sizes (on an idle machine; ONLY='group|Member' and SDK=go,dart select)
+	go test ./internal/verify/features -run '^$$' -bench 'Features/($(ONLY))' -benchtime 25x -timeout 1h -features.sdks '$(SDK)'
+
 .PHONY: relay-bench
 relay-bench: ## Measure the relay's CPU time per packet, and video calls per core (30 s, on an idle machine; RELAYED=50)
 	go test ./internal/command/nodecmd -count=1 -v -run TestRelayCost -relay.calls $(or $(RELAYED),50)
