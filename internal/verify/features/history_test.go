@@ -86,8 +86,12 @@ var historyProcedures = []feature{
 	}},
 	{"EraseUser", scale{"records", 10, 500, true}, func(w *world, size int) func() {
 		return func() {
-			erased := w.timeAsk(api.EraseUser, &apipb.EraseUserRequest{User: w.userWithRecords(size)})
-			w.want("records", int(erased.GetRecords()), size)
+			user := w.userWithRecords(size)
+			// The response does not count the records that a node's own cleanup has deleted meanwhile.
+			if w.timeAsk(api.EraseUser, &apipb.EraseUserRequest{User: user}).GetUnfinished() {
+				w.Fatal("the erasure is unfinished")
+			}
+			w.want("records", len(w.ask(api.ListHistory, &apipb.ListHistoryRequest{User: user}).GetRecords()), 0)
 		}
 	}},
 	{"Explain", recordsOfUser, func(w *world, size int) func() {

@@ -32,7 +32,7 @@ func (w *world) connectAPIs(node *ringfleet.Node) {
 	w.apis[overJSON] = w.remoteAPI(node, new(http.Transport), connect.WithProtoJSON())
 	w.apis[overBinary] = w.remoteAPI(node, &http.Transport{Protocols: &http2}, connect.WithGRPC())
 	for _, v := range []via{overJSON, overBinary} { // opens the connections
-		_, err := w.apis[v].GetUser(w.ctx, connect.NewRequest(&apipb.GetUserRequest{User: "nobody"}))
+		_, err := w.apis[v].GetCluster(w.ctx, connect.NewRequest(&apipb.GetClusterRequest{}))
 		w.must(err)
 	}
 }
