@@ -37,8 +37,10 @@ func ringfleet(name string, node program, json bool) server {
 // credentials for a TURN server, which nobody contacts.
 func ringfleetArgs(dir string, self int, all []place, k kind) ([]string, error) {
 	at, secret := all[self], filepath.Join(dir, "turn-secret")
-	if err := os.WriteFile(secret, []byte("the secret of a TURN server that does not exist"), 0o600); err != nil {
-		return nil, err
+	if self == 0 { // writing it again would empty the file while the first node reads it
+		if err := os.WriteFile(secret, []byte("the secret of a TURN server that does not exist"), 0o600); err != nil {
+			return nil, err
+		}
 	}
 	args := []string{
 		"--client-address", at.client, "--admin-address", at.admin, "--api-address", "off", "--log-level", "error",
