@@ -52,7 +52,8 @@ func main() {
 	flag.Float64Var(&o.rate, "rate", 500, "handshakes per second under the second load")
 	flag.Float64Var(&o.wholeRate, "whole-rate", 200, "whole calls per second under the second load")
 	flag.IntVar(&o.nodes, "nodes", 5, "nodes of the clusters; at least 2")
-	flag.DurationVar(&o.warm, "warm", time.Second, "load on each server before its first turn")
+	// Kamailio keeps a finished transaction for a second, and its memory grows until then.
+	flag.DurationVar(&o.warm, "warm", 2*time.Second, "load on each server before its first turn")
 	flag.DurationVar(&o.turn, "turn", 500*time.Millisecond, "how long a server gets calls before the next server does")
 	flag.IntVar(&o.rounds, "rounds", 12, "turns of each server in each setup")
 	flag.Func("only", "measure only the setups and servers that match this `regexp`, such as 'whole call, . node'",
