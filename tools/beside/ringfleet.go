@@ -23,7 +23,7 @@ var content = strings.Repeat(".", 64)
 // ringfleet returns a server for a build of the node, whose users speak the binary encoding or JSON.
 func ringfleet(name string, node program, json bool) server {
 	return server{
-		name: name, program: node, clusters: true, whole: true, args: ringfleetArgs, ready: ringfleetReady,
+		name: name, program: node, plays: always, args: ringfleetArgs, ready: ringfleetReady,
 		connect: func(ctx context.Context, caller, callee user) (pair, error) {
 			if caller.whole {
 				return connectWhole(ctx, caller, callee, json)
@@ -37,8 +37,10 @@ func ringfleet(name string, node program, json bool) server {
 // credentials for a TURN server, which nobody contacts.
 func ringfleetArgs(dir string, self int, all []place, k kind) ([]string, error) {
 	at, secret := all[self], filepath.Join(dir, "turn-secret")
-	if err := os.WriteFile(secret, []byte("the secret of a TURN server that does not exist"), 0o600); err != nil {
-		return nil, err
+	if self == 0 { // writing it again would empty the file while the first node reads it
+		if err := os.WriteFile(secret, []byte("the secret of a TURN server that does not exist"), 0o600); err != nil {
+			return nil, err
+		}
 	}
 	args := []string{
 		"--client-address", at.client, "--admin-address", at.admin, "--api-address", "off", "--log-level", "error",
