@@ -204,7 +204,8 @@ type Config struct {
 	// IPv6 /64. The default is no limit, because all clients behind a proxy or a NAT share an address.
 	MaxConnectionsPerAddress int
 	LoginRatePerAddress      int
-	// LoginRate limits the node's logins per second. The default is 5,000.
+	// LoginRate limits the node's logins per second. The default is 5,000. Further logins of the SDKs wait in a queue, and
+	// are authenticated at up to four times this rate.
 	LoginRate int
 	// LoginRatePerUser limits the logins per second of one user, with a burst of ten times that. The default is 2, and
 	// [Off] is no limit.
@@ -212,7 +213,7 @@ type Config struct {
 	// PresenceRate limits a user's queries per second for presence, missed calls and do-not-disturb, with a burst of ten
 	// times that. The default is 2. With [Off] nobody can query presence, and the other queries have the default rate.
 	PresenceRate int
-	// LoginTimeout is how long a new connection has for its login. The default is 10 s.
+	// LoginTimeout is how long a new connection has for its login, apart from its time in the queue. The default is 10 s.
 	LoginTimeout time.Duration
 	// PingInterval is the time between pings, which keep connections open through proxies. IdleTimeout is the silence
 	// after which a connection is closed. The defaults are 25 s and 60 s.

@@ -35,7 +35,8 @@ type Options struct {
 	// its live invitations as OUTCOME_FORGOTTEN. It should match the nodes' setting. The default is the linger in
 	// [invitation.DefaultTimers].
 	Linger time.Duration
-	// DialTimeout bounds one attempt to connect and log in. The default is 10 s.
+	// DialTimeout bounds one attempt to connect and log in. The default is 10 s. The attempt lasts longer while a busy
+	// node says that the login waits in its queue.
 	DialTimeout time.Duration
 	// MaxBackoff bounds the random wait before an attempt to reconnect, if the node names no time. The
 	// default is 10 s.

@@ -57,6 +57,9 @@ type attempt struct {
 	began    time.Duration
 	err      error // why there is no Welcome
 	newToken bool  // the token came from the application, so the next attempt may get a different token
+
+	queuedUntil time.Duration // when the node's last Queued frame expires; 0: there was none
+	hurried     bool          // the node knows that the client is active
 }
 
 // Receive implements [wire.Receiver].
@@ -147,6 +150,7 @@ func (c *Client) unlockAndFlush() {
 	if conn := c.conn; conn != nil && conn.link != nil && conn.out != nil && !conn.flushing {
 		c.flush(conn)
 	}
+	c.hurryInQueue()
 	c.scheduleLivenessCheck()
 	c.scheduleClockCheck()
 	if c.events != nil && !c.delivering && c.phase != closed {
@@ -191,8 +195,10 @@ func (c *Client) flush(conn *connection) {
 
 // connect makes one attempt to connect and log in. When it returns nil, the Welcome has come.
 func (c *Client) connect(ctx context.Context, a *attempt) error {
-	ctx, cancel := context.WithTimeout(ctx, c.options.DialTimeout)
+	untimed, cancel := context.WithCancel(ctx)
 	defer cancel()
+	ctx, stopTimeout := context.WithTimeout(untimed, c.options.DialTimeout)
+	defer stopTimeout()
 	conn := &connection{c: c, attempt: a}
 	c.mu.Lock()
 	if c.phase != connecting && (c.phase != away || errors.Is(ctx.Err(), context.Canceled)) {
@@ -209,6 +215,7 @@ func (c *Client) connect(ctx context.Context, a *attempt) error {
 	link, err := c.carrier.Dial(context.WithValue(ctx, connectionKey{}, conn), login, conn)
 	if err == nil {
 		conn.awaitWelcome(ctx, wire.LinkOf(link))
+		conn.awaitTurn(untimed)
 	}
 	c.mu.Lock()
 	defer c.unlockAndFlush()

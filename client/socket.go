@@ -300,6 +300,8 @@ func (l *socket) received(message []byte) error {
 		l.receiveTokenState(*frame.Token)
 	case frame.Reply != nil:
 		l.receiveQueryAnswer(frame.Reply)
+	case frame.Queued:
+		l.owner.receiveQueued()
 	case frame.Heartbeat: // not requested by this client
 	case frame.Down.Welcome != nil:
 		l.info.Store(frame.Info)

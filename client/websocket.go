@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -143,6 +142,7 @@ func (s *WebSocket) logIn(ctx context.Context, login invitation.Login, open func
 			return nil, fmt.Errorf("client: get a token: %w", err)
 		}
 	}
+	conn.claimPlace(frame)
 	s.fitLogin(frame)
 	conn.deferReports(login.Words[len(frame.Words):])
 	l, err := open()
@@ -150,7 +150,7 @@ func (s *WebSocket) logIn(ctx context.Context, login invitation.Login, open func
 		return nil, err
 	}
 	l.renewal.source, l.user, l.owner = token, login.User, conn
-	subtractDelay(&frame.Login, time.Since(builtAt))
+	frame.SubtractDelay(time.Since(builtAt))
 	if err := l.sendFrame(wire.ClientFrame{Login: frame}); err != nil {
 		l.conn.Close()
 		return nil, err
@@ -172,21 +172,6 @@ func (conn *connection) loginAge() time.Duration {
 		return 0
 	}
 	return conn.c.now() - conn.attempt.began
-}
-
-// subtractDelay shortens the remaining times in a login by the time that it has waited for a token and a connection.
-// Otherwise a node that recovers an invitation would let it ring that much longer.
-func subtractDelay(login *invitation.Login, delay time.Duration) {
-	shorten := func(remaining *time.Duration) {
-		if *remaining != 0 { // 0 is an unknown time
-			*remaining = max(*remaining-delay, time.Millisecond)
-		}
-	}
-	shorten(&login.Busy.For)
-	login.Words = slices.Clone(login.Words) // they belong to the caller of Dial
-	for i := range login.Words {
-		shorten(&login.Words[i].Remaining)
-	}
 }
 
 // fitLogin removes the last reports from a login that is larger than nodes accept.

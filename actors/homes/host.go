@@ -83,6 +83,8 @@ type Options struct {
 	MaxHomes, MaxInvitations int
 	// Marks makes the host give way to other nodes that are behind. If it is nil, the host measures only its own queues.
 	Marks *MarkOptions
+	// Logins learns which users are being called while their logins may be waiting. It may be nil.
+	Logins pace.Logins
 	// Leases spares quiet calls their routine messages. If it is nil, each call proves its own life.
 	Leases *LeaseOptions
 }

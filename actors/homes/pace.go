@@ -28,8 +28,9 @@ type MarkOptions struct {
 func (h *Host) newPacer() *pace.Pacer {
 	return pace.New(pace.Config{
 		Self: h.options.Self, Now: h.Now, Enqueue: h.system.Enqueue, After: h.after, ReadAt: h.readAt,
-		Send: func(to facts.Member, m *pace.Mark) { h.options.Marks.Send(to, m) },
-		Wake: func(d facts.Device) { _ = h.homes.Tell(d, update{}) },
+		Send:   func(to facts.Member, m *pace.Mark) { h.options.Marks.Send(to, m) },
+		Logins: h.options.Logins,
+		Wake:   func(d facts.Device) { _ = h.homes.Tell(d, update{}) },
 	})
 }
 
@@ -87,10 +88,14 @@ func (h *Host) Delay(callee invitation.User) time.Duration {
 // it is asked for several times a second. O(members).
 func (h *Host) Lag() time.Duration { return h.pacer.Lag() }
 
+// CommonLag is like [Host.Lag], but returns the lag that this node's messages to most other members reach.
+func (h *Host) CommonLag() time.Duration { return h.pacer.CommonLag() }
+
 // toDirectory passes a message to this node's part of the directory. An offer first waits for the callee's homes if
 // they are about to register here, because only they know whether the callee is busy.
 func (h *Host) toDirectory(m *facts.Message) {
-	if h.pacer.TakingOver() && directory.NeedsAllDevices(m) {
+	if directory.NeedsAllDevices(m) {
+		h.pacer.Called(m.To.Device.User)
 		held := h.pacer.Fetch(m.To.Device.User, func() { h.directory.consume(m) })
 		if held {
 			return

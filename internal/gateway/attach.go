@@ -40,8 +40,7 @@ type AttachOptions struct {
 // Attachment is a device's connection through a [Transport]. It has no goroutine while it is idle. Its methods are safe
 // for concurrent use.
 type Attachment struct {
-	conn    *conn
-	hadTurn bool // it has passed the queue of logins; only the reader uses it
+	conn *conn
 
 	mu      sync.Mutex // lock it before the mutex of conn
 	reading bool       // a goroutine is the reader, and handles waiting before it stops
@@ -102,12 +101,6 @@ func (g *Gateway) AttachWith(
 // [invitation.EndOverloaded], and the device connects again.
 func (a *Attachment) Receive(frame []byte) {
 	if !a.startReading(frame) {
-		return
-	}
-	if !a.hadTurn {
-		a.hadTurn = true
-		first := slices.Clone(frame)
-		go a.readOnGoroutine(func() { a.readFirst(first) })
 		return
 	}
 	work := a.feed(frame)
@@ -198,18 +191,6 @@ func (a *Attachment) readOnGoroutine(work func()) {
 			return
 		}
 		work = a.feed(a.takeWaiting())
-	}
-}
-
-// readFirst waits for a turn in the queue of logins, and then handles the device's first frame.
-func (a *Attachment) readFirst(frame []byte) {
-	c := a.conn
-	if !c.g.logins.await(nil) {
-		c.g.stats.countUpgradeRefusal(refusedBusy.name)
-		c.fail(invitation.EndOverloaded, refusedBusy.text)
-	}
-	if work := a.feed(frame); work != nil {
-		work()
 	}
 }
 

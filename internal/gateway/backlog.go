@@ -28,7 +28,7 @@ func (c *conn) addBacklogLocked(f *wire.ServerFrame) (full bool) {
 		c.backlog = new(backlog)
 	}
 	c.backlog.frames = append(c.backlog.frames, *f)
-	return len(c.backlog.frames) > max(c.g.config.Backlog, burstFor(c.limits))
+	return len(c.backlog.frames) > max(c.g.config.Backlog, burstFor(c.limits.Load()))
 }
 
 // refillLocked moves frames from the backlog to the queue while the queue has room.

@@ -45,6 +45,7 @@ func (g *Gateway) serveBeacon(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
+	login.Waits = false // a beacon passes no queue, so it must count toward the node's rate
 	who, rejected := g.identify(login, new(credentialsOf(r, from)), opened)
 	if rejected != nil {
 		g.stats.countLogin(rejected.ending.End)

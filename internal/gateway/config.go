@@ -73,6 +73,8 @@ type Backend interface {
 	// Delay returns how long a round trip for a new call would wait in the queues of other nodes. callee may be "". Above
 	// twice Config.MaxDelay the send is rejected.
 	Delay(callee invitation.User) time.Duration
+	// Lag returns how long messages to most other nodes wait in queues. Logins slow down while it is long.
+	Lag() time.Duration
 	// Nodes returns how many nodes share the back end that the hooks ask.
 	Nodes() int
 }
@@ -188,7 +190,7 @@ type Config struct {
 	// address of the connection.
 	ClientAddress func(*http.Request) netip.Addr
 
-	LoginTimeout time.Duration // from the upgrade to the end of the login; default 10 s
+	LoginTimeout time.Duration // from the upgrade to the end of the login, without its time in the queue; default 10 s
 	PingInterval time.Duration // how often the client gets a WebSocket ping, or a pong; default 25 s
 	IdleTimeout  time.Duration // silence after which the connection is closed; default 60 s
 	WriteTimeout time.Duration // how long a write may be stuck; default 10 s
@@ -210,7 +212,8 @@ type Config struct {
 	// MaxConnections bounds the sockets, logged in or not. The default is the limit of open files minus 512, at most
 	// 1,000,000.
 	MaxConnections int
-	// MaxPending bounds the sockets that have not logged in yet. The default is a quarter of MaxConnections, at least 64.
+	// MaxPending bounds the sockets that have not logged in yet, except for authenticated devices in the queue of logins.
+	// The default is a quarter of MaxConnections, at least 64.
 	MaxPending int
 	// MaxPerAddress bounds the sockets of one IPv4 address or IPv6 /64. The default is no bound, since all clients behind
 	// a proxy or NAT share an address.

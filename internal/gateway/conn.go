@@ -40,20 +40,19 @@ type conn struct {
 	byHost bool // the program has authenticated the user, so no token can extend the login
 
 	// Only the reader uses these fields.
-	codec       wire.Codec
-	discarding  bool // framing is lost: discard all input
-	loggedIn    bool // the backend has accepted the login
-	firstByte   [1]byte
-	discarded   int32 // bytes received after the connection began to close
-	inBuffered  int32 // bytes of partial that are counted in Gateway.buffered
-	frames      ratelimit.Bucket
-	partial     *partialMessage // nil while no frame has begun
-	heldAck     *protocol.Talk  // nil between two reads
-	credentials *credentials    // nil once logged in
+	codec      wire.Codec
+	discarding bool // framing is lost: discard all input
+	loggedIn   bool // the backend has accepted the login; see [conn.waitingLogin]
+	firstByte  [1]byte
+	discarded  int32 // bytes received after the connection began to close
+	inBuffered int32 // bytes of partial that are counted in Gateway.buffered
+	frames     ratelimit.Bucket
+	partial    *partialMessage // nil while no frame has begun
+	heldAck    *protocol.Talk  // nil between two reads
 
 	user   invitation.User // set before the backend knows of the connection, then constant
 	device invitation.Device
-	limits *invitation.Limits // nil: the user has none of their own; the login sets it under mu
+	limits atomic.Pointer[invitation.Limits] // nil: the user has none of their own; the login sets it
 	opened mono.Time
 	addr   netip.Addr
 
@@ -90,6 +89,7 @@ type conn struct {
 	deadline mono.Time    // the close timeout, or else the write timeout while the socket is full
 	lastPing mono.Time    // when the node sent the last ping or pong
 	token    *tokenExpiry // nil: it does not expire
+	arrival  *arrival     // nil once logged in
 
 	nextQueued *conn // guarded by the flusher
 	timer      timingwheel.Timer[conn]
@@ -143,6 +143,16 @@ func (c *conn) send(f wire.ServerFrame) {
 	if slow {
 		c.finish(protocol.Ending{End: invitation.EndSlowReader}, "")
 	}
+}
+
+// sendLocked queues a small frame that a timer has caused. It does not check the limits of the queue.
+func (c *conn) sendLocked(f wire.ServerFrame) {
+	if err := c.appendFrame(f); err != nil {
+		c.g.sampledLog.Log(slog.LevelError, "encode", "cannot encode a frame", slog.Uint64("conn", c.id),
+			slog.Any("error", err))
+		return
+	}
+	c.queueLocked()
 }
 
 // enqueue queues a frame, and reports whether the queue is full.
@@ -279,6 +289,7 @@ func (c *conn) closeLocked(code ws.StatusCode, reason string) {
 	}
 	c.out.b = appendClose(c.out.b, code, reason)
 	c.closing, c.backlog = true, nil
+	c.leaveQueueLocked()
 	c.deadline = c.g.now().Add(c.g.config.CloseTimeout)
 	c.g.wheel.Arm(&c.timer, c.deadline)
 	c.queueLocked()
@@ -332,6 +343,7 @@ func (c *conn) tearDown() {
 		return
 	}
 	c.dead = true
+	c.leaveQueueLocked()
 	c.reportLocked(false)
 	end, pending := c.end, c.pending
 	if c.nc != nil {

@@ -16,6 +16,7 @@ import (
 type credentials struct {
 	auth.Request
 
+	secure   bool                                         // the node has made the connection's TLS handshake
 	identity *auth.Identity                               // set if the program has authenticated the user itself
 	identify func(context.Context) (auth.Identity, error) // sets identity at the login; nil: it is not needed
 }
@@ -26,7 +27,7 @@ func credentialsOf(r *http.Request, from netip.Addr) credentials {
 		Address:   from,
 		Forwarded: r.Header.Get("Forwarded") != "" || r.Header.Get("X-Forwarded-For") != "",
 		Host:      r.Host,
-	}}
+	}, secure: r.TLS != nil}
 	if who, ok := auth.IdentityOf(r.Context()); ok {
 		c.identity = &who
 	}

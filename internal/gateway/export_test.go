@@ -18,6 +18,7 @@ func (Plain) Expel(uint64, invitation.User, invitation.Device)                  
 func (Plain) Silent(invitation.User, invitation.Device)                             {}
 func (Plain) Ready() error                                                          { return nil }
 func (Plain) Delay(invitation.User) time.Duration                                   { return 0 }
+func (Plain) Lag() time.Duration                                                    { return 0 }
 func (Plain) Nodes() int                                                            { return 1 }
 func (Plain) SessionEnded(context.Context, invitation.User, string) (bool, error)   { return false, nil }
 func (Plain) SessionOf(context.Context, invitation.User, invitation.Device) string  { return "" }
@@ -62,4 +63,29 @@ func (l *Local) Presence(
 	body, err := l.Request(ctx, wire.PresenceQuery{Users: users})
 	answer, _ := body.(wire.Presence)
 	return answer.Users, err
+}
+
+// GateAttaches attaches no waiting login while open returns false.
+func (g *Gateway) GateAttaches(open func() bool) {
+	q := &g.logins.attaches
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	count := q.count
+	q.count = func() time.Duration {
+		if !open() {
+			return minRatePause
+		}
+		return count()
+	}
+}
+
+// HoldAttaches attaches no waiting login for a time.
+func (g *Gateway) HoldAttaches(d time.Duration) {
+	until := time.Now().Add(d)
+	g.GateAttaches(func() bool { return !time.Now().Before(until) })
+}
+
+// QueueCounts returns the bytes and the authenticated devices that the queue of logins counts.
+func (g *Gateway) QueueCounts() (bytes, known int64) {
+	return g.logins.bytes.Load(), g.admission.known.Load()
 }

@@ -67,7 +67,7 @@ func converse(t *testing.T, codec wire.Codec, data, cuts []byte) outcome {
 	}
 	ours, theirs := net.Pipe()
 	c := &conn{
-		g: g, id: 1, fd: -1, nc: ours, codec: codec, credentials: new(credentials), opened: g.now(), pending: true,
+		g: g, id: 1, fd: -1, nc: ours, codec: codec, arrival: new(arrival), opened: g.now(), pending: true,
 		reading: true, writing: true, // the queue is looked at, not written
 	}
 	defer theirs.Close()

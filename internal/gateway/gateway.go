@@ -60,7 +60,7 @@ type Gateway struct {
 	admission admission
 	draining  atomic.Bool
 	shed      shedder
-	logins    *loginQueue
+	logins    loginQueues
 
 	pollMu  sync.Mutex
 	pollers []*poller // started with the first connection that can use them
@@ -111,7 +111,7 @@ func New(config Config, backend Backend) (*Gateway, error) {
 		Now: g.now, Tick: timeoutTick, Expire: func(c *conn) { g.due = append(g.due, c) }, Between: g.checkDue,
 	})
 	g.startShedding()
-	g.logins = newLoginQueue(len(g.flushers), func() { g.awaitQueues(maxBatchPause) })
+	g.startLoginQueues(len(g.flushers))
 	return g, nil
 }
 
@@ -230,7 +230,7 @@ func (g *Gateway) startConn(nc net.Conn, opened mono.Time, first []byte, codec w
 // newConn returns a connection without a socket.
 func (g *Gateway) newConn(opened mono.Time, codec wire.Codec, hello credentials) *conn {
 	c := &conn{
-		g: g, id: g.lastID.Add(1), fd: -1, codec: codec, credentials: &hello, addr: hello.Address,
+		g: g, id: g.lastID.Add(1), fd: -1, codec: codec, arrival: &arrival{credentials: hello}, addr: hello.Address,
 		opened: opened, pending: true,
 	}
 	c.lastFrameAt.Store(int64(opened))

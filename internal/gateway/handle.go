@@ -114,6 +114,21 @@ func (c *conn) handleMessage(data []byte, now mono.Time) func() {
 		c.badFrame(strings.TrimPrefix(err.Error(), wire.ErrBadFrame.Error()+": "))
 	case f.Ping != nil:
 		c.send(wire.ServerFrame{Pong: f.Ping})
+	case f.Hurry:
+		c.hurry()
+	default:
+		return c.handleFrame(&f, len(data), over)
+	}
+	return nil
+}
+
+// handleFrame handles a frame whose meaning depends on the state of the login. size is its length in bytes, and over is
+// the time by which it exceeds the rate limit.
+func (c *conn) handleFrame(f *wire.ClientFrame, size int, over time.Duration) func() {
+	if w := c.waitingLogin(); w != nil {
+		return c.holdBehind(w, *f, size, over)
+	}
+	switch {
 	case c.loggedIn && f.Login != nil:
 		c.badFrame("a second login; make another connection")
 	case c.loggedIn && f.Renew != nil:
@@ -127,9 +142,7 @@ func (c *conn) handleMessage(data []byte, now mono.Time) func() {
 	case c.loggedIn:
 		return c.handleUp(f.Up, over)
 	case f.Login != nil:
-		c.g.timing.begin(c.id, loginID, now)
-		login := f.Login // a closure over f would move every frame to the heap
-		return func() { c.login(login) }
+		return c.beginLogin(f.Login, size)
 	default:
 		c.beforeLogin(f.Up)
 	}

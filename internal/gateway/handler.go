@@ -3,7 +3,6 @@ package gateway
 import (
 	"bufio"
 	"net/http"
-	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -85,7 +84,7 @@ func (g *Gateway) connect(w http.ResponseWriter, r *http.Request) {
 	from := g.config.ClientAddress(r)
 	refused := g.refuseUpgrade(r)
 	if refused == nil {
-		refused = g.admit(r, from)
+		refused = g.admission.enter(from)
 	}
 	if refused != nil {
 		g.refuse(w, r, refused)
@@ -114,25 +113,6 @@ func (g *Gateway) connect(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	g.startConn(nc, opened, buffered(rw), codec, credentialsOf(r, from))
-}
-
-// admit counts a connection toward the limits, and waits for its turn to log in. A TLS connection does not wait here,
-// because [Gateway.Listener] makes it wait before the handshake, which is most of the work.
-func (g *Gateway) admit(r *http.Request, from netip.Addr) (refused *upgradeRefusal) {
-	if refused = g.admission.enter(from); refused != nil {
-		return refused
-	}
-	switch {
-	case r.TLS == nil && !g.logins.await(r.Context().Done()):
-		refused = &refusedBusy
-	case g.draining.Load(): // the drain has begun during the wait
-		refused = &refusedDraining
-	default:
-		return nil
-	}
-	g.admission.leave(from, true)
-	g.checkEmpty()
-	return refused
 }
 
 // refusePath answers requests for other paths.

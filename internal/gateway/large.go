@@ -46,7 +46,7 @@ func (c *conn) beginLarge(h ws.Header, now mono.Time) {
 	l := in.large
 	l.size += h.Length
 	l.mask, l.read, l.left, l.fin = h.Mask, 0, h.Length, h.Fin
-	if !c.loggedIn || in.op != c.opcode() || l.size > maxLarge || l.outline.Lost() {
+	if c.waitingLogin() != nil || !c.loggedIn || in.op != c.opcode() || l.size > maxLarge || l.outline.Lost() {
 		c.fail(invitation.EndFrameTooLarge, "")
 		return
 	}

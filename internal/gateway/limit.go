@@ -16,6 +16,7 @@ import (
 type admission struct {
 	sockets atomic.Int64 // all WebSocket connections
 	pending atomic.Int64 // the connections that have not logged in yet
+	known   atomic.Int64 // the pending connections that are authenticated, and wait in the queue of logins
 	local   atomic.Int64
 
 	maxSockets, maxPending, maxPerAddress int
@@ -24,6 +25,7 @@ type admission struct {
 	perAddress map[netip.Prefix]int // connections; only with maxPerAddress
 
 	logins     ratelimit.Shared
+	queued     ratelimit.Shared // the part of logins that is reserved for the queue
 	loginLimit ratelimit.Limit
 	addresses  ratelimit.Keyed[netip.Prefix]    // logins
 	users      ratelimit.Keyed[invitation.User] // logins
@@ -45,7 +47,7 @@ func (a *admission) enter(from netip.Addr) *upgradeRefusal {
 		a.sockets.Add(-1)
 		return &refusedFull
 	}
-	if a.pending.Add(1) > int64(a.maxPending) {
+	if a.pending.Add(1)-a.known.Load() > int64(a.maxPending) {
 		a.pending.Add(-1)
 		a.sockets.Add(-1)
 		return &refusedPending
@@ -88,12 +90,31 @@ func (a *admission) leave(from netip.Addr, pending bool) {
 // countLogin counts a login. If there are too many, it returns how long to wait, and which limit was exceeded. Rejected
 // logins do not count, so that a client that waits and retries succeeds.
 func (a *admission) countLogin(now mono.Time, from netip.Addr) (time.Duration, invitation.Cause) {
-	if from.IsValid() {
-		if wait := a.addresses.Take(time.Duration(now), addressKey(from)); wait > 0 {
-			return wait, invitation.AddressLoginRate
-		}
+	if wait, cause := a.countAddressLogin(now, from); wait > 0 {
+		return wait, cause
 	}
 	return a.logins.Take(time.Duration(now), 1, a.loginLimit), invitation.NodeLoginRate
+}
+
+// countAddressLogin is countLogin without the node's rate.
+func (a *admission) countAddressLogin(now mono.Time, from netip.Addr) (time.Duration, invitation.Cause) {
+	if !from.IsValid() {
+		return 0, ""
+	}
+	return a.addresses.Take(time.Duration(now), addressKey(from)), invitation.AddressLoginRate
+}
+
+// countQueuedLogin counts a login from the queue toward the node's rate, and returns how long to wait if there are too
+// many. New tokens and the logins that cannot wait share that rate, and are rejected above it. So the queue leaves half of
+// the burst to them. In turn it always gets half of the rate, because a flood of other logins must not stop it.
+func (a *admission) countQueuedLogin(now mono.Time) time.Duration {
+	at, halfBurst := time.Duration(now), (a.loginLimit.Burst+1)/2
+	shared := a.logins.Take(at, 1, ratelimit.Limit{PerSecond: a.loginLimit.PerSecond, Burst: halfBurst})
+	reserved := a.queued.Take(at, 1, ratelimit.Limit{PerSecond: a.loginLimit.PerSecond / 2, Burst: halfBurst})
+	if shared > 0 && reserved == 0 {
+		a.logins.Overdraw(at, 1, a.loginLimit)
+	}
+	return min(shared, reserved)
 }
 
 // countUserLogin counts a login of an authenticated user, and returns how long to wait if there are too many.

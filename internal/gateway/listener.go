@@ -30,7 +30,7 @@ const (
 
 // Accept implements net.Listener.
 func (l *pacedListener) Accept() (net.Conn, error) {
-	if l.accepted.Add(1)%uint64(acceptsPerLogin*l.g.logins.batch) == 0 {
+	if l.accepted.Add(1)%uint64(acceptsPerLogin*l.g.logins.untold.batch) == 0 {
 		l.g.awaitQueues(maxAcceptPause)
 	}
 	nc, err := l.Listener.Accept()
@@ -56,8 +56,8 @@ const tlsHandshake = 22
 // time.
 var ErrBusy = errors.New("gateway: busy with other logins")
 
-// Read implements net.Conn. A TLS connection waits here for its turn to log in, because the handshake is most of the
-// work.
+// Read implements net.Conn. A TLS connection waits here for a turn, because its handshake is most of the work of a
+// login.
 func (a *acceptedConn) Read(b []byte) (int, error) {
 	if a.polled != nil {
 		return a.polled.Read(b)
@@ -65,7 +65,7 @@ func (a *acceptedConn) Read(b []byte) (int, error) {
 	n, err := a.TCPConn.Read(b)
 	if n > 0 && !a.begun {
 		a.begun = true
-		if b[0] == tlsHandshake && !a.g.logins.await(nil) {
+		if b[0] == tlsHandshake && !a.g.logins.untold.await() {
 			a.g.stats.countUpgradeRefusal(refusedBusy.name)
 			return 0, ErrBusy
 		}

@@ -38,12 +38,47 @@ func overloaded(after time.Duration, cause invitation.Cause) *rejection {
 	return r
 }
 
-// login authenticates a login, and connects the device to the backend. It may block.
-func (c *conn) login(l *wire.Login) {
-	r := c.authenticate(l)
+// An arrival is the state of a connection until it has logged in.
+type arrival struct {
+	credentials credentials   // only the goroutine that authenticates the login uses them
+	waiting     *waitingLogin // nil before the Login, and for a client that does not understand Queued frames
+}
+
+// beginLogin handles a Login of size bytes. It returns the work that may block, if there is any.
+func (c *conn) beginLogin(l *wire.Login, size int) func() {
+	c.g.timing.begin(c.id, loginID, c.g.now())
+	if l.Waits {
+		c.joinQueue(l, size)
+		return nil
+	}
+	return func() { c.loginUntold(l) }
+}
+
+// loginUntold logs in a client that cannot be told to wait. That client gives up after 10 s, so it is rejected unless it
+// gets a turn soon. A TLS connection has had its turn before its handshake. loginUntold may block.
+func (c *conn) loginUntold(l *wire.Login) {
+	c.mu.Lock()
+	hello := &c.arrival.credentials
+	c.mu.Unlock()
+	switch {
+	case hello.secure:
+	case !c.g.logins.untold.await():
+		c.g.stats.countUpgradeRefusal(refusedBusy.name)
+		c.fail(invitation.EndOverloaded, refusedBusy.text)
+		return
+	case c.g.draining.Load():
+		c.endLogin(&rejection{ending: c.g.shutdownEnding()})
+		return
+	}
+	r := c.authenticate(l, hello, c.opened)
 	if r == nil {
 		r = c.attachInSession(l)
 	}
+	c.endLogin(r)
+}
+
+// endLogin counts a login, and closes the connection unless r is nil.
+func (c *conn) endLogin(r *rejection) {
 	if r == nil {
 		c.g.stats.countLogin(0)
 		return
@@ -55,8 +90,8 @@ func (c *conn) login(l *wire.Login) {
 }
 
 // authenticate checks a login. On success it sets user, device and token, and replaces the claimed profile in l.
-func (c *conn) authenticate(l *wire.Login) *rejection {
-	who, rejected := c.g.identify(l, c.credentials, c.opened)
+func (c *conn) authenticate(l *wire.Login, hello *credentials, began mono.Time) *rejection {
+	who, rejected := c.g.identify(l, hello, began)
 	if rejected != nil {
 		return rejected
 	}
@@ -64,8 +99,8 @@ func (c *conn) authenticate(l *wire.Login) *rejection {
 	l.Limits, l.Session = c.g.limitsOf(who.User, who.Limits), who.Session
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.limits = l.Limits
-	c.byHost = c.credentials.identity != nil
+	c.limits.Store(l.Limits)
+	c.byHost = hello.identity != nil
 	if who.Session != "" {
 		c.token = &tokenExpiry{session: who.Session}
 	}
@@ -73,8 +108,8 @@ func (c *conn) authenticate(l *wire.Login) *rejection {
 	return nil
 }
 
-// identify counts a login towards the rate limits, and returns its user. opened is when its connection was admitted.
-func (g *Gateway) identify(l *wire.Login, r *credentials, opened mono.Time) (auth.Identity, *rejection) {
+// identify counts a login towards the rate limits, and returns its user. Config.LoginTimeout counts from began.
+func (g *Gateway) identify(l *wire.Login, r *credentials, began mono.Time) (auth.Identity, *rejection) {
 	if _, err := wire.Negotiate(l.MinVersion, l.MaxVersion); err != nil {
 		return auth.Identity{}, reject(invitation.EndBadVersion, "")
 	}
@@ -84,14 +119,18 @@ func (g *Gateway) identify(l *wire.Login, r *credentials, opened mono.Time) (aut
 	case l.User != "" && !l.User.Valid():
 		return auth.Identity{}, badUser(l.User)
 	}
-	if wait, cause := g.admission.countLogin(g.now(), r.Address); wait > 0 {
+	count := g.admission.countLogin
+	if l.Waits { // the queue keeps to the node's rate
+		count = g.admission.countAddressLogin
+	}
+	if wait, cause := count(g.now(), r.Address); wait > 0 {
 		return auth.Identity{}, overloaded(wait, cause)
 	}
 	r.User, r.Profile = l.User, l.Profile
 	if l.Token != "" {
 		r.Token = l.Token
 	}
-	left := opened.Add(g.config.LoginTimeout).Sub(g.now())
+	left := began.Add(g.config.LoginTimeout).Sub(g.now())
 	ctx, cancel := context.WithTimeout(context.Background(), left)
 	defer cancel()
 	who, err := r.verify(ctx, g.config.Authenticator)
@@ -196,13 +235,15 @@ func (c *conn) attach(l *wire.Login) *rejection {
 	if err := c.callAttach(login); err != nil {
 		return c.g.refusedAttach(err)
 	}
-	c.loggedIn, c.credentials = true, nil
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.dead {
 		return nil
 	}
 	c.pending = false
+	if c.arrival.waiting == nil {
+		c.arrival = nil
+	}
 	c.g.admission.pending.Add(-1)
 	if !c.closing {
 		c.lastPing = c.g.now() // the Welcome replaces the first ping

@@ -1,97 +1,77 @@
 package gateway
 
 import (
-	"container/list"
-	"runtime"
-	"sync"
+	"sync/atomic"
 	"time"
+
+	"github.com/ringfleet/ringfleet/internal/sys/ratelimit"
 )
 
-// A loginQueue makes logins give way to the work of existing connections. Go runs all goroutines with the same
-// priority, so without it a pong would wait behind thousands of handshakes. Its client would then reconnect, which adds
-// more handshakes.
+// loginQueues paces the logins of a node.
 //
-// Logins begin in batches. The next batch begins when a probe has passed the queues of the existing connections. So the
-// logins get the CPU time that calls leave, and delay a frame by about one batch. On an idle node no login waits.
+// A client that understands Queued frames waits twice. It waits in checks until its login is authenticated, in the order
+// of arrival, because anybody can claim anything before that. Then it waits in attaches, by its rank, until the backend
+// has time for it. checks is faster than attaches, so most logins wait where their rank counts.
 //
-// The newest connection gets the next turn, because its client is the least likely to have given up.
-type loginQueue struct {
-	batch       int
-	awaitQueues func()
+// All other clients wait in untold for a few seconds at most, and so does each TLS handshake.
+type loginQueues struct {
+	untold, checks, attaches turnQueue
 
-	mu      sync.Mutex
-	left    int       // turns that are left of the current batch; while it is 0, refill is running
-	waiting list.List // of chan bool, which gets whether the login may begin; the newest is at the front
+	callees callees
+	bytes   atomic.Int64 // of the Login frames in checks and attaches
 }
 
 const (
-	// A batch has loginsPerProcessor logins for each processor. With TLS they are about 5 ms of work.
-	loginsPerProcessor = 8
-	// maxBatchPause limits the time between two batches, so that devices can still log in while an actor blocks.
+	// A batch of untold has this many turns for each processor. With TLS they are about 5 ms of work.
+	untoldPerProcessor = 8
+	// A batch of attaches has this many turns for each processor. They are about 5 ms of work in the cluster.
+	attachesPerProcessor = 32
+	// checksPerAttach is how many times larger the batches and the rate of checks are than those of attaches.
+	checksPerAttach = 4
+	// maxBatchPause limits the wait for a probe, so that devices can still log in while an actor blocks.
 	maxBatchPause = time.Second
-	// maxLoginWait leaves time for a TLS handshake within HeaderTimeout.
-	maxLoginWait = 3 * time.Second
-	// maxWaitingLogins limits the memory of the queue. Each waiting request has a goroutine and buffers, about 20 KB.
-	maxWaitingLogins = 4096
+	// maxLoginLag is the lag of other nodes above which attaches slow down. It is well below the delay at which new calls
+	// are rejected.
+	maxLoginLag = 40 * time.Millisecond
+	// maxLagPause limits the pause for a lag, because the measurement may be old.
+	maxLagPause = 100 * time.Millisecond
 )
 
-func newLoginQueue(processors int, awaitQueues func()) *loginQueue {
-	batch := loginsPerProcessor * processors
-	return &loginQueue{batch: batch, left: batch, awaitQueues: awaitQueues}
-}
+// startLoginQueues sets the pace of the queues.
+func (g *Gateway) startLoginQueues(processors int) {
+	start := func(q *turnQueue, perProcessor int) {
+		q.batch, q.left = perProcessor*processors, perProcessor*processors
+		q.awaitQueues = func() { g.awaitQueues(maxBatchPause) }
+	}
+	q := &g.logins
+	start(&q.untold, untoldPerProcessor)
+	start(&q.checks, checksPerAttach*attachesPerProcessor)
+	start(&q.attaches, attachesPerProcessor)
 
-// await waits for a turn, and reports whether it has got one. It gives up when the channel gone is closed.
-func (q *loginQueue) await(gone <-chan struct{}) bool {
-	q.mu.Lock()
-	if q.left > 0 {
-		if q.left--; q.left == 0 {
-			go q.refill()
+	var checked ratelimit.Bucket // guarded by the mutex of checks
+	checkLimit := ratelimit.Limit{PerSecond: checksPerAttach * float64(g.config.LoginRate), Burst: g.config.LoginRate}
+	q.checks.count = func() time.Duration { return checked.Take(time.Duration(g.now()), 1, checkLimit) }
+	q.attaches.count = func() time.Duration { return g.admission.countQueuedLogin(g.now()) }
+	q.attaches.pause = func() time.Duration {
+		if lag := g.backend.Lag(); lag > maxLoginLag {
+			return min(lag/2, maxLagPause)
 		}
-		q.mu.Unlock()
-		return true
-	}
-	if q.waiting.Len() >= maxWaitingLogins {
-		q.answerLocked(q.waiting.Back(), false)
-	}
-	turn := make(chan bool, 1)
-	entry := q.waiting.PushFront(turn)
-	q.mu.Unlock()
-
-	timeout := time.NewTimer(maxLoginWait)
-	defer timeout.Stop()
-	select {
-	case ok := <-turn:
-		return ok
-	case <-timeout.C:
-	case <-gone:
-	}
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	q.waiting.Remove(entry) // does nothing if the entry was answered meanwhile
-	return len(turn) > 0 && <-turn
-}
-
-func (q *loginQueue) answerLocked(entry *list.Element, ok bool) {
-	q.waiting.Remove(entry).(chan bool) <- ok
-}
-
-// refill begins one batch after another, until a batch has turns left.
-func (q *loginQueue) refill() {
-	for left := 0; left == 0; {
-		runtime.Gosched() // the logins of the last batch run first
-		q.awaitQueues()
-		q.mu.Lock()
-		for left = q.batch; left > 0 && q.waiting.Len() > 0; left-- {
-			q.answerLocked(q.waiting.Front(), true)
-		}
-		q.left = left
-		q.mu.Unlock()
+		return 0
 	}
 }
 
-// len returns the number of connections that wait.
-func (q *loginQueue) len() int {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	return q.waiting.Len()
+// LoginsWait reports whether logins wait that [Gateway.Called] could give a better place.
+func (g *Gateway) LoginsWait() bool {
+	return g.logins.attaches.len(rankIdle)+g.logins.checks.len(rankIdle) > 0
+}
+
+// lengths returns the number of waiting connections for each value of the metric's label "place".
+func (q *loginQueues) lengths() map[string]int {
+	return map[string]int{
+		"untold":          q.untold.len(rankIdle),
+		"unauthenticated": q.checks.len(rankIdle),
+		"call":            q.attaches.len(rankCall),
+		"active":          q.attaches.len(rankActive),
+		"idle":            q.attaches.len(rankIdle),
+	}
 }

@@ -3,6 +3,7 @@ package gateway_test
 import (
 	"bufio"
 	"crypto/tls"
+	"fmt"
 	"io"
 	"net/http"
 	"runtime"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/gateway"
 	"github.com/ringfleet/ringfleet/internal/wire"
+	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // lateActors is a scheduler that runs no function of Enqueue until it catches up.
@@ -31,8 +33,8 @@ func (a lateActors) Enqueue(f func()) {
 	}()
 }
 
-// TestLoginsGiveWay: while the actors are late, logins wait or get 503. Connected devices and health checks do not
-// wait.
+// TestLoginsGiveWay: while the actors are late, a client that does not understand Queued frames waits for 3 s at most.
+// Connected devices and health checks do not wait.
 func TestLoginsGiveWay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		actors := lateActors{make(chan struct{})}
@@ -40,31 +42,31 @@ func TestLoginsGiveWay(t *testing.T) {
 		l := newPipeListener()
 		w := newWorld(t, func(c *gateway.Config) { c.Scheduler = actors }, l, l.dial)
 		alice, begin, batch := w.online("alice"), time.Now(), loginBatch()
-		ask := func(request string) *http.Response {
-			nc, _ := w.dial() // fails only after the test
-			defer nc.Close()
-			_, _ = io.WriteString(nc, request+"\r\n")
-			response, err := http.ReadResponse(bufio.NewReader(nc), nil)
-			if err != nil {
-				t.Error(err)
-				return new(http.Response)
-			}
-			_, _ = io.Copy(io.Discard, response.Body)
-			_ = response.Body.Close()
-			return response
-		}
 		var logins sync.WaitGroup
 		answers := make(chan string, 10*batch)
 		for range cap(answers) {
+			c := w.connect(wire.Binary)
+			c.send(loginFrame("bob", ""))
 			logins.Go(func() {
-				r := ask(request)
-				answers <- strconv.Itoa(r.StatusCode) + " " + r.Header.Get("Retry-After")
+				if f := c.receive(); f.Down.Ending != nil {
+					answers <- fmt.Sprint(f.Down.Ending.End.String(), " ", f.Down.Ending.RetryAfter)
+				} else {
+					answers <- fmt.Sprint("welcome ", f.Down.Welcome != nil)
+				}
+				c.nc.Close()
 			})
 		}
 		synctest.Wait()
-		w.wantMetrics("logins_waiting " + strconv.Itoa(9*batch+1))
+		w.wantMetrics(`logins_waiting{place="untold"} ` + strconv.Itoa(9*batch+1))
 		alice.checkAlive()
-		health := ask("GET /readyz HTTP/1.1\r\nHost: node\r\n")
+		nc, _ := w.dial() // fails only after the test
+		defer nc.Close()
+		_, _ = io.WriteString(nc, "GET /readyz HTTP/1.1\r\nHost: node\r\n\r\n")
+		health, err := http.ReadResponse(bufio.NewReader(nc), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer health.Body.Close()
 		if took := time.Since(begin); health.StatusCode != http.StatusOK || took > 0 {
 			t.Errorf("the health check got %d after %v", health.StatusCode, took)
 		}
@@ -73,12 +75,16 @@ func TestLoginsGiveWay(t *testing.T) {
 		for len(answers) > 0 {
 			got[<-answers]++
 		}
-		if got["101 "] < 3*batch-1 || got["503 1"] < 6*batch || len(got) != 2 { // a batch begins each second in any case
+		rejected := got["OVERLOADED 1s"]
+		if got["welcome true"] < 3*batch-1 || rejected < 6*batch || len(got) != 2 { // a batch begins each second in any case
 			t.Errorf("the answers are %v, with batches of %d", got, batch)
 		}
+		if took := time.Since(begin); took != 3*time.Second {
+			t.Errorf("the last answer came after %v", took)
+		}
 		synctest.Wait()
-		w.wantMetrics("logins_waiting 0", "connections 1",
-			`upgrades_refused_total{reason="busy"} `+strconv.Itoa(got["503 1"]))
+		w.wantMetrics(`logins_waiting{place="untold"} 0`, "connections 1",
+			`upgrades_refused_total{reason="busy"} `+strconv.Itoa(rejected))
 	})
 }
 
@@ -94,7 +100,7 @@ func TestHandshakesGiveWay(t *testing.T) {
 		}
 		t.Cleanup(func() { nc.Close() })
 		go func() { _ = nc.(*tls.Conn).Handshake() }()
-		return !strings.HasPrefix(w.metric("logins_waiting"), "0")
+		return !strings.HasPrefix(w.metric(`logins_waiting{place="untold"}`), "0")
 	})
 }
 
@@ -117,19 +123,19 @@ func TestAcceptsPauseBriefly(t *testing.T) {
 	})
 }
 
-// TestDrainDuringTheWait: a login that has waited gets 503, so that a proxy can try another node.
+// TestDrainDuringTheWait: a login that has waited is sent to another node.
 func TestDrainDuringTheWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		actors, l := lateActors{make(chan struct{})}, newPipeListener()
 		w := newWorld(t, func(c *gateway.Config) { c.Scheduler = actors }, l, l.dial)
 		for range loginBatch() {
-			w.connect(wire.Binary)
+			w.online("alice")
 		}
-		time.AfterFunc(time.Millisecond, func() {
-			w.g.StopAccepting()
-			close(actors.caughtUp)
-		})
-		w.refused(http.StatusServiceUnavailable)
-		w.wantMetrics(`upgrades_refused_total{reason="draining"} 1`)
+		c := w.connect(wire.Binary)
+		c.send(loginFrame("bob", ""))
+		synctest.Wait()
+		w.g.StopAccepting()
+		close(actors.caughtUp)
+		c.checkEnd(invitation.EndShutdown)
 	})
 }

@@ -114,8 +114,8 @@ func (c *conn) askRefresh() (renewed auth.Identity, err error) {
 	g := c.g
 	c.mu.Lock()
 	who := auth.Identity{User: c.user, Session: c.token.session, Expires: time.Now().Add(c.token.expires.Sub(g.now()))}
-	if c.limits != nil {
-		who.Limits = *c.limits
+	if l := c.limits.Load(); l != nil {
+		who.Limits = *l
 	}
 	c.mu.Unlock()
 	ctx, cancel := context.WithTimeout(context.Background(), g.config.HookTimeout)

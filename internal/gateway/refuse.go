@@ -34,7 +34,6 @@ var refusalEnds = map[*upgradeRefusal]invitation.End{
 	&refusedDraining: invitation.EndShutdown,
 	&refusedFull:     invitation.EndOverloaded,
 	&refusedPending:  invitation.EndOverloaded,
-	&refusedBusy:     invitation.EndOverloaded,
 	&refusedAddress:  invitation.EndOverloaded,
 }
 

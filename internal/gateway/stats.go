@@ -123,12 +123,6 @@ var metrics = []metricRow{
 		func(g *Gateway) uint64 { return gauge(g.admission.sockets.Load()) }),
 	newMetric(prometheus.GaugeValue, "connections_pending", "WebSocket connections that have not logged in yet.",
 		func(g *Gateway) uint64 { return gauge(g.admission.pending.Load()) }),
-	newMetric(
-		prometheus.GaugeValue,
-		"logins_waiting",
-		"New connections that wait until the node has time for their login.",
-		func(g *Gateway) uint64 { return uint64(g.logins.len()) },
-	),
 	newMetric(prometheus.GaugeValue, "local_connections", "In-process connections.",
 		func(g *Gateway) uint64 { return gauge(g.admission.local.Load()) }),
 	newMetric(prometheus.GaugeValue, "buffered_bytes",
@@ -165,6 +159,9 @@ var metrics = []metricRow{
 var (
 	loginsDesc = prometheus.NewDesc("ringfleet_gateway_logins_total",
 		"Logins by result: OK, or the name of the close code.", []string{"result"}, nil)
+	waitingDesc = prometheus.NewDesc("ringfleet_gateway_logins_waiting",
+		"New connections that wait until the node has time for their login, by their place in the queue.",
+		[]string{"place"}, nil)
 	disconnects = prometheus.NewDesc("ringfleet_gateway_disconnects_total",
 		"Closed connections by the name of the close code; LOST: closed by the client or the network.",
 		[]string{"end"}, nil)
@@ -190,6 +187,7 @@ func (collector) Describe(ch chan<- *prometheus.Desc) {
 		ch <- m.desc
 	}
 	ch <- loginsDesc
+	ch <- waitingDesc
 	ch <- disconnects
 	ch <- upgradesDesc
 	ch <- renewalsDesc
@@ -207,6 +205,9 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 		ch <- prometheus.MustNewConstMetric(desc, prometheus.CounterValue, float64(n.Load()), label)
 	}
 	ch <- prometheus.MustNewConstMetric(delayDesc, prometheus.GaugeValue, c.g.shed.currentDelay(c.g.now()).Seconds())
+	for name, n := range c.g.logins.lengths() {
+		ch <- prometheus.MustNewConstMetric(waitingDesc, prometheus.GaugeValue, float64(n), name)
+	}
 	s := &c.g.stats
 	for request := protocol.Send; request < protocol.Requests; request++ {
 		for i := range answerCodes {

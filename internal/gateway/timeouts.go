@@ -1,7 +1,6 @@
 package gateway
 
 import (
-	"log/slog"
 	"time"
 
 	"github.com/gobwas/ws"
@@ -53,6 +52,8 @@ func (c *conn) checkTimeouts(now mono.Time) mono.Time {
 	switch {
 	case c.stalled && now >= c.deadline:
 		end = invitation.EndSlowReader
+	case c.pending && c.arrival.waiting != nil:
+		end, next = c.checkWaitingLocked(now, next)
 	case c.pending:
 		if next = c.opened.Add(config.LoginTimeout); now >= next {
 			end = invitation.EndLoginTimeout
@@ -97,10 +98,7 @@ func (c *conn) pingLocked(now mono.Time) mono.Time {
 	}
 	c.out.b = appendHeader(c.out.b, ws.OpPing, 0)
 	if c.heartbeat {
-		if err := c.appendFrame(wire.ServerFrame{Heartbeat: true}); err != nil {
-			c.g.sampledLog.Log(slog.LevelError, "encode", "cannot encode a frame", slog.Uint64("conn", c.id),
-				slog.Any("error", err))
-		}
+		c.sendLocked(wire.ServerFrame{Heartbeat: true})
 	}
 	c.queueLocked()
 	return now.Add(interval)

@@ -103,12 +103,7 @@ func (c *conn) warnTokenExpiryLocked(now mono.Time) {
 		c.g.refreshes.add(c)
 		return
 	}
-	if err := c.appendFrame(wire.ServerFrame{Token: &wire.TokenState{Remaining: l.remaining(now)}}); err != nil {
-		c.g.sampledLog.Log(slog.LevelError, "encode", "cannot encode a frame", slog.Uint64("conn", c.id),
-			slog.Any("error", err))
-		return
-	}
-	c.queueLocked()
+	c.sendLocked(wire.ServerFrame{Token: &wire.TokenState{Remaining: l.remaining(now)}})
 }
 
 // renew asks the authenticator to check a new token. The check runs in a goroutine, because it may have to fetch the

@@ -49,8 +49,9 @@ func (c *Config) FitTo(users invitation.Limits) {
 
 // frameLimit returns the rate of the connection's frames. A user's own limits can only raise it.
 func (c *conn) frameLimit() ratelimit.Limit {
-	limit := perSecond(c.g.config.FrameRate, max(c.g.config.FrameBurst, burstFor(c.limits)))
-	if l := c.limits; l != nil {
+	l := c.limits.Load()
+	limit := perSecond(c.g.config.FrameRate, max(c.g.config.FrameBurst, burstFor(l)))
+	if l != nil {
 		limit.PerSecond = max(limit.PerSecond, frameRateFor(l))
 	}
 	return limit
@@ -58,8 +59,9 @@ func (c *conn) frameLimit() ratelimit.Limit {
 
 // hasLimits reports whether the connection has logged in with these limits, which may be nil.
 func (c *conn) hasLimits(l *invitation.Limits) bool {
-	if l == nil || c.limits == nil {
-		return l == c.limits
+	own := c.limits.Load()
+	if l == nil || own == nil {
+		return l == own
 	}
-	return *l == *c.limits
+	return *l == *own
 }

@@ -33,6 +33,8 @@ type backend struct {
 	log       []string // "attach 1 alice/phone", "say 1 send", "say 1 word SEEN", "detach 1"
 	ups       []protocol.Up
 	talks     []*protocol.Talk
+	logins    []invitation.Login
+	lag       time.Duration
 	attachErr error
 	sayErr    error
 }
@@ -41,6 +43,7 @@ func (b *backend) Attach(conn uint64, login invitation.Login) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.log = append(b.log, fmt.Sprintf("attach %d %s/%s", conn, login.User, login.Device))
+	b.logins = append(b.logins, login)
 	if b.attachErr != nil {
 		return b.attachErr
 	}
@@ -83,6 +86,12 @@ func (b *backend) Detach(conn uint64, _ invitation.User, _ invitation.Device) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.log = append(b.log, fmt.Sprintf("detach %d", conn))
+}
+
+func (b *backend) Lag() time.Duration {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.lag
 }
 
 func (b *backend) calls() []string {

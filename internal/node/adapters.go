@@ -39,6 +39,7 @@ func (n *Node) newHomes() *homes.Host {
 		Pool:       facts.NewPool(func() facts.Store { return new(sync.Pool) }),
 		Calls:      n.callOptions(),
 		Marks:      n.markOptions(),
+		Logins:     n.gateway,
 		Leases:     n.leaseOptions(),
 		MaxHomes:   n.config.MaxHomes, MaxInvitations: n.config.MaxInvitations,
 	}
@@ -84,6 +85,9 @@ func (b backend) Ready() error { return b.node.Ready() }
 
 // Delay is the optional method of gateway.Backend.
 func (b backend) Delay(callee invitation.User) time.Duration { return b.node.homes.Delay(callee) }
+
+// Lag implements gateway.Backend.
+func (b backend) Lag() time.Duration { return b.node.homes.CommonLag() }
 
 // Nodes is the optional method of gateway.Backend.
 func (b backend) Nodes() int { return len(b.node.peers.View().Members) }

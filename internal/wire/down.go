@@ -46,6 +46,8 @@ func EncodeDown(buf []byte, codec Codec, f ServerFrame) ([]byte, error) {
 		s.frame.Frame = f.Reply.Body.encode(f.Reply).GetFrame()
 	case f.Heartbeat:
 		s.frame.Frame = &clientpb.ServerFrame_Heartbeat{Heartbeat: &clientpb.Heartbeat{}}
+	case f.Queued:
+		s.frame.Frame = &clientpb.ServerFrame_Queued{Queued: &clientpb.Queued{}}
 	default:
 		return buf, errors.New("wire: encode an empty server frame")
 	}
@@ -183,6 +185,8 @@ func DecodeDown(codec Codec, data []byte) (ServerFrame, error) {
 		return talkDown(&f)
 	case *clientpb.ServerFrame_Heartbeat:
 		return ServerFrame{Heartbeat: true}, nil
+	case *clientpb.ServerFrame_Queued:
+		return ServerFrame{Queued: true}, nil
 	}
 	return ServerFrame{}, ErrUnknownFrame
 }

@@ -2,6 +2,7 @@ package wire
 
 import (
 	"math"
+	"slices"
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
@@ -14,6 +15,7 @@ type ClientFrame struct {
 	Up    protocol.Up
 	Ping  *uint64 // to be answered with a pong of the same number
 	Renew *string // a new token for the connection
+	Hurry bool    // the device has become active while its login waits
 
 	Request *Request
 }
@@ -26,6 +28,25 @@ type Login struct {
 	MinVersion uint32 // the protocol versions the device speaks, see [Negotiate]
 	MaxVersion uint32
 	Heartbeat  bool // the device wants Heartbeat frames
+
+	Waits  bool // the device understands Queued frames
+	InCall bool // the device claims to have an answered call
+	Active bool // the device claims to have an unanswered request or a live invitation
+}
+
+// SubtractDelay shortens the remaining times in a login by the time that the login has waited. Otherwise a node that
+// recovers an invitation would let it ring that much longer. It replaces Words by a copy.
+func (l *Login) SubtractDelay(delay time.Duration) {
+	shorten := func(remaining *time.Duration) {
+		if *remaining != 0 { // 0 is an unknown time
+			*remaining = max(*remaining-delay, time.Millisecond)
+		}
+	}
+	shorten(&l.Busy.For)
+	l.Words = slices.Clone(l.Words)
+	for i := range l.Words {
+		shorten(&l.Words[i].Remaining)
+	}
 }
 
 // ServerFrame is one frame from a node. Either a field of Down is set, or one of the fields from Pong onward.
@@ -41,6 +62,7 @@ type ServerFrame struct {
 	Token     *TokenState
 	Reply     *Reply
 	Heartbeat bool
+	Queued    bool // the login waits in the node's queue
 }
 
 // TokenState is the remaining time of the connection's token, and also the answer to a new token.

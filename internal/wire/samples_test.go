@@ -132,6 +132,11 @@ var clientSamples = map[string]wire.ClientFrame{
 	"client_ping":   {Ping: &number},
 	"client_renew":  {Renew: &newToken},
 
+	"client_hurry": {Hurry: true},
+	"client_login_waits": {Login: &wire.Login{
+		Login: invitation.Login{User: "alice", Device: "tab"}, MinVersion: 1, MaxVersion: 1,
+		Waits: true, InCall: true, Active: true,
+	}},
 	"client_login_heartbeat": {Login: &wire.Login{
 		Login: invitation.Login{User: "alice", Device: "tab"}, MinVersion: 1, MaxVersion: 1, Heartbeat: true,
 	}},
@@ -231,6 +236,7 @@ var serverSamples = map[string]wire.ServerFrame{
 		Settled: true,
 	}),
 	"server_heartbeat": {Heartbeat: true},
+	"server_queued":    {Queued: true},
 	"server_presence": {Reply: &wire.Reply{ID: number, Body: wire.Presence{Users: map[invitation.User]invitation.Presence{
 		"bob": invitation.PresenceOnline, "alice": invitation.PresenceOnline, "carol": invitation.PresenceOffline,
 		"dave": invitation.PresenceUnknown,

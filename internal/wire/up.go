@@ -60,6 +60,8 @@ func decodeUp(codec Codec, data []byte) (ClientFrame, error) {
 	case *clientpb.ClientFrame_Renew:
 		token := m.Renew.GetToken()
 		return ClientFrame{Renew: &token}, nil
+	case *clientpb.ClientFrame_Hurry:
+		return ClientFrame{Hurry: true}, nil
 	case *clientpb.ClientFrame_QueryPresence:
 		return presenceQueryFrame(m.QueryPresence)
 	case *clientpb.ClientFrame_QueryMissed:
@@ -188,6 +190,9 @@ func loginFrame(m *clientpb.Login) (ClientFrame, error) {
 		MinVersion: m.GetMinVersion(),
 		MaxVersion: m.GetMaxVersion(),
 		Heartbeat:  m.GetHeartbeat(),
+		Waits:      m.GetWaits(),
+		InCall:     m.GetInCall(),
+		Active:     m.GetActive(),
 	}
 	for _, w := range m.GetWords() {
 		if w.GetWord() == nil {
@@ -297,6 +302,8 @@ func EncodeUp(buf []byte, codec Codec, f ClientFrame) ([]byte, error) {
 		m.Frame = &clientpb.ClientFrame_Ping{Ping: &clientpb.Ping{Number: *f.Ping}}
 	case f.Renew != nil:
 		m.Frame = &clientpb.ClientFrame_Renew{Renew: &clientpb.Renew{Token: *f.Renew}}
+	case f.Hurry:
+		m.Frame = &clientpb.ClientFrame_Hurry{Hurry: &clientpb.Hurry{}}
 	case f.Request != nil:
 		m.Frame = f.Request.Body.encode(f.Request.ID).GetFrame()
 	default:
@@ -322,6 +329,9 @@ func loginMessage(l *Login) (*clientpb.Login, error) {
 		Resume:     l.Resume,
 		Stamp:      l.Stamp,
 		Heartbeat:  l.Heartbeat,
+		Waits:      l.Waits,
+		InCall:     l.InCall,
+		Active:     l.Active,
 
 		MoreWords:      l.MoreWords,
 		MissedWelcomes: l.MissedWelcomes,

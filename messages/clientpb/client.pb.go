@@ -782,6 +782,7 @@ type ClientFrame struct {
 	//	*ClientFrame_QueryCalls
 	//	*ClientFrame_QueryIce
 	//	*ClientFrame_Add
+	//	*ClientFrame_Hurry
 	Frame         isClientFrame_Frame `protobuf_oneof:"frame"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1040,6 +1041,15 @@ func (x *ClientFrame) GetAdd() *Add {
 	return nil
 }
 
+func (x *ClientFrame) GetHurry() *Hurry {
+	if x != nil {
+		if x, ok := x.Frame.(*ClientFrame_Hurry); ok {
+			return x.Hurry
+		}
+	}
+	return nil
+}
+
 type isClientFrame_Frame interface {
 	isClientFrame_Frame()
 }
@@ -1140,6 +1150,10 @@ type ClientFrame_Add struct {
 	Add *Add `protobuf:"bytes,24,opt,name=add,proto3,oneof"`
 }
 
+type ClientFrame_Hurry struct {
+	Hurry *Hurry `protobuf:"bytes,25,opt,name=hurry,proto3,oneof"`
+}
+
 func (*ClientFrame_Login) isClientFrame_Frame() {}
 
 func (*ClientFrame_Send) isClientFrame_Frame() {}
@@ -1188,6 +1202,8 @@ func (*ClientFrame_QueryIce) isClientFrame_Frame() {}
 
 func (*ClientFrame_Add) isClientFrame_Frame() {}
 
+func (*ClientFrame_Hurry) isClientFrame_Frame() {}
+
 // ServerFrame is a frame from a node. A device ignores a frame it does not know.
 type ServerFrame struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1217,6 +1233,7 @@ type ServerFrame struct {
 	//	*ServerFrame_OngoingCalls
 	//	*ServerFrame_Ice
 	//	*ServerFrame_AddState
+	//	*ServerFrame_Queued
 	Frame         isServerFrame_Frame `protobuf_oneof:"frame"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1457,6 +1474,15 @@ func (x *ServerFrame) GetAddState() *AddState {
 	return nil
 }
 
+func (x *ServerFrame) GetQueued() *Queued {
+	if x != nil {
+		if x, ok := x.Frame.(*ServerFrame_Queued); ok {
+			return x.Queued
+		}
+	}
+	return nil
+}
+
 type isServerFrame_Frame interface {
 	isServerFrame_Frame()
 }
@@ -1549,6 +1575,10 @@ type ServerFrame_AddState struct {
 	AddState *AddState `protobuf:"bytes,22,opt,name=add_state,json=addState,proto3,oneof"`
 }
 
+type ServerFrame_Queued struct {
+	Queued *Queued `protobuf:"bytes,23,opt,name=queued,proto3,oneof"`
+}
+
 func (*ServerFrame_Welcome) isServerFrame_Frame() {}
 
 func (*ServerFrame_Answer) isServerFrame_Frame() {}
@@ -1593,6 +1623,8 @@ func (*ServerFrame_Ice) isServerFrame_Frame() {}
 
 func (*ServerFrame_AddState) isServerFrame_Frame() {}
 
+func (*ServerFrame_Queued) isServerFrame_Frame() {}
+
 // Login opens the conversation.
 type Login struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1628,8 +1660,14 @@ type Login struct {
 	// The device sends the media of a call only through TURN if a view of that call has relay_only. Without this field it
 	// takes part in no such call.
 	ObeysRelayOnly bool `protobuf:"varint,16,opt,name=obeys_relay_only,json=obeysRelayOnly,proto3" json:"obeys_relay_only,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The device understands Queued, so a busy node lets this login wait instead of rejecting it.
+	Waits bool `protobuf:"varint,20,opt,name=waits,proto3" json:"waits,omitempty"`
+	// With waits: the device has an answered call. This gives it the best place in the queue.
+	InCall bool `protobuf:"varint,21,opt,name=in_call,json=inCall,proto3" json:"in_call,omitempty"`
+	// With waits: the device has an unanswered request or a live invitation, so it goes before idle devices.
+	Active        bool `protobuf:"varint,22,opt,name=active,proto3" json:"active,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Login) Reset() {
@@ -1774,6 +1812,103 @@ func (x *Login) GetObeysRelayOnly() bool {
 	return false
 }
 
+func (x *Login) GetWaits() bool {
+	if x != nil {
+		return x.Waits
+	}
+	return false
+}
+
+func (x *Login) GetInCall() bool {
+	if x != nil {
+		return x.InCall
+	}
+	return false
+}
+
+func (x *Login) GetActive() bool {
+	if x != nil {
+		return x.Active
+	}
+	return false
+}
+
+// Queued says that the Login waits in the node's queue. The device then waits another 10 s for the Welcome or the next
+// Queued. Only a device whose Login has waits receives it.
+type Queued struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Queued) Reset() {
+	*x = Queued{}
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Queued) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Queued) ProtoMessage() {}
+
+func (x *Queued) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Queued.ProtoReflect.Descriptor instead.
+func (*Queued) Descriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{3}
+}
+
+// Hurry says that the device has become active since its Login (see Login.active). It has no answer. Send it only after
+// a Queued on the same connection, because an older node does not know it.
+type Hurry struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Hurry) Reset() {
+	*x = Hurry{}
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Hurry) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Hurry) ProtoMessage() {}
+
+func (x *Hurry) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Hurry.ProtoReflect.Descriptor instead.
+func (*Hurry) Descriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{4}
+}
+
 // Busy says that the device's user wants no calls for a while, on any device. New invitations are refused at once, with
 // the reason CALLEE_BUSY. It replaces the device's previous Busy, and lasts until the time is over, the device's login
 // ends, or the device has been disconnected for a long time. Send it only to a node whose Welcome has busy.
@@ -1789,7 +1924,7 @@ type Busy struct {
 
 func (x *Busy) Reset() {
 	*x = Busy{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[3]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1801,7 +1936,7 @@ func (x *Busy) String() string {
 func (*Busy) ProtoMessage() {}
 
 func (x *Busy) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[3]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1814,7 +1949,7 @@ func (x *Busy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Busy.ProtoReflect.Descriptor instead.
 func (*Busy) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{3}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Busy) GetRemainingMs() uint32 {
@@ -1847,7 +1982,7 @@ type DoNotDisturb struct {
 
 func (x *DoNotDisturb) Reset() {
 	*x = DoNotDisturb{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[4]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1859,7 +1994,7 @@ func (x *DoNotDisturb) String() string {
 func (*DoNotDisturb) ProtoMessage() {}
 
 func (x *DoNotDisturb) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[4]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1872,7 +2007,7 @@ func (x *DoNotDisturb) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DoNotDisturb.ProtoReflect.Descriptor instead.
 func (*DoNotDisturb) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{4}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *DoNotDisturb) GetRequestId() uint64 {
@@ -1908,7 +2043,7 @@ type DoNotDisturbState struct {
 
 func (x *DoNotDisturbState) Reset() {
 	*x = DoNotDisturbState{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[5]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1920,7 +2055,7 @@ func (x *DoNotDisturbState) String() string {
 func (*DoNotDisturbState) ProtoMessage() {}
 
 func (x *DoNotDisturbState) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[5]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1933,7 +2068,7 @@ func (x *DoNotDisturbState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DoNotDisturbState.ProtoReflect.Descriptor instead.
 func (*DoNotDisturbState) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{5}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *DoNotDisturbState) GetRequestId() uint64 {
@@ -2043,7 +2178,7 @@ type Welcome struct {
 
 func (x *Welcome) Reset() {
 	*x = Welcome{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[6]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2055,7 +2190,7 @@ func (x *Welcome) String() string {
 func (*Welcome) ProtoMessage() {}
 
 func (x *Welcome) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[6]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2068,7 +2203,7 @@ func (x *Welcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Welcome.ProtoReflect.Descriptor instead.
 func (*Welcome) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{6}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Welcome) GetVersion() uint32 {
@@ -2264,7 +2399,7 @@ type Renew struct {
 
 func (x *Renew) Reset() {
 	*x = Renew{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[7]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2276,7 +2411,7 @@ func (x *Renew) String() string {
 func (*Renew) ProtoMessage() {}
 
 func (x *Renew) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[7]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2289,7 +2424,7 @@ func (x *Renew) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Renew.ProtoReflect.Descriptor instead.
 func (*Renew) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{7}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Renew) GetToken() string {
@@ -2317,7 +2452,7 @@ type TokenState struct {
 
 func (x *TokenState) Reset() {
 	*x = TokenState{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[8]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2329,7 +2464,7 @@ func (x *TokenState) String() string {
 func (*TokenState) ProtoMessage() {}
 
 func (x *TokenState) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[8]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2342,7 +2477,7 @@ func (x *TokenState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenState.ProtoReflect.Descriptor instead.
 func (*TokenState) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{8}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *TokenState) GetRemainingMs() uint32 {
@@ -2390,7 +2525,7 @@ type QueryPresence struct {
 
 func (x *QueryPresence) Reset() {
 	*x = QueryPresence{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[9]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2402,7 +2537,7 @@ func (x *QueryPresence) String() string {
 func (*QueryPresence) ProtoMessage() {}
 
 func (x *QueryPresence) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[9]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2415,7 +2550,7 @@ func (x *QueryPresence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryPresence.ProtoReflect.Descriptor instead.
 func (*QueryPresence) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{9}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *QueryPresence) GetRequestId() uint64 {
@@ -2462,7 +2597,7 @@ type Presence struct {
 
 func (x *Presence) Reset() {
 	*x = Presence{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[10]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2474,7 +2609,7 @@ func (x *Presence) String() string {
 func (*Presence) ProtoMessage() {}
 
 func (x *Presence) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[10]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2487,7 +2622,7 @@ func (x *Presence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Presence.ProtoReflect.Descriptor instead.
 func (*Presence) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{10}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Presence) GetRequestId() uint64 {
@@ -2553,7 +2688,7 @@ type UserActivity struct {
 
 func (x *UserActivity) Reset() {
 	*x = UserActivity{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[11]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2565,7 +2700,7 @@ func (x *UserActivity) String() string {
 func (*UserActivity) ProtoMessage() {}
 
 func (x *UserActivity) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[11]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2578,7 +2713,7 @@ func (x *UserActivity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UserActivity.ProtoReflect.Descriptor instead.
 func (*UserActivity) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{11}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *UserActivity) GetUser() string {
@@ -2624,7 +2759,7 @@ type QueryMissed struct {
 
 func (x *QueryMissed) Reset() {
 	*x = QueryMissed{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[12]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2636,7 +2771,7 @@ func (x *QueryMissed) String() string {
 func (*QueryMissed) ProtoMessage() {}
 
 func (x *QueryMissed) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[12]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2649,7 +2784,7 @@ func (x *QueryMissed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryMissed.ProtoReflect.Descriptor instead.
 func (*QueryMissed) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{12}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *QueryMissed) GetRequestId() uint64 {
@@ -2704,7 +2839,7 @@ type Missed struct {
 
 func (x *Missed) Reset() {
 	*x = Missed{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[13]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2716,7 +2851,7 @@ func (x *Missed) String() string {
 func (*Missed) ProtoMessage() {}
 
 func (x *Missed) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[13]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2729,7 +2864,7 @@ func (x *Missed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Missed.ProtoReflect.Descriptor instead.
 func (*Missed) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{13}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Missed) GetRequestId() uint64 {
@@ -2785,7 +2920,7 @@ type MissedCall struct {
 
 func (x *MissedCall) Reset() {
 	*x = MissedCall{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[14]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2797,7 +2932,7 @@ func (x *MissedCall) String() string {
 func (*MissedCall) ProtoMessage() {}
 
 func (x *MissedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[14]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2810,7 +2945,7 @@ func (x *MissedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MissedCall.ProtoReflect.Descriptor instead.
 func (*MissedCall) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{14}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *MissedCall) GetInvitationId() string {
@@ -2897,7 +3032,7 @@ type QueryHistory struct {
 
 func (x *QueryHistory) Reset() {
 	*x = QueryHistory{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[15]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2909,7 +3044,7 @@ func (x *QueryHistory) String() string {
 func (*QueryHistory) ProtoMessage() {}
 
 func (x *QueryHistory) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[15]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2922,7 +3057,7 @@ func (x *QueryHistory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryHistory.ProtoReflect.Descriptor instead.
 func (*QueryHistory) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{15}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *QueryHistory) GetRequestId() uint64 {
@@ -2958,7 +3093,7 @@ type History struct {
 
 func (x *History) Reset() {
 	*x = History{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[16]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2970,7 +3105,7 @@ func (x *History) String() string {
 func (*History) ProtoMessage() {}
 
 func (x *History) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[16]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2983,7 +3118,7 @@ func (x *History) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use History.ProtoReflect.Descriptor instead.
 func (*History) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{16}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *History) GetRequestId() uint64 {
@@ -3055,7 +3190,7 @@ type PastCall struct {
 
 func (x *PastCall) Reset() {
 	*x = PastCall{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[17]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3067,7 +3202,7 @@ func (x *PastCall) String() string {
 func (*PastCall) ProtoMessage() {}
 
 func (x *PastCall) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[17]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3080,7 +3215,7 @@ func (x *PastCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PastCall.ProtoReflect.Descriptor instead.
 func (*PastCall) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{17}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *PastCall) GetInvitationId() string {
@@ -3190,7 +3325,7 @@ type Heartbeat struct {
 
 func (x *Heartbeat) Reset() {
 	*x = Heartbeat{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[18]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3202,7 +3337,7 @@ func (x *Heartbeat) String() string {
 func (*Heartbeat) ProtoMessage() {}
 
 func (x *Heartbeat) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[18]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3215,7 +3350,7 @@ func (x *Heartbeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heartbeat.ProtoReflect.Descriptor instead.
 func (*Heartbeat) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{18}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{20}
 }
 
 // Retell asks about one invitation that the node may have forgotten. If the invitation is live, the sending device
@@ -3231,7 +3366,7 @@ type Retell struct {
 
 func (x *Retell) Reset() {
 	*x = Retell{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[19]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3243,7 +3378,7 @@ func (x *Retell) String() string {
 func (*Retell) ProtoMessage() {}
 
 func (x *Retell) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[19]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3256,7 +3391,7 @@ func (x *Retell) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retell.ProtoReflect.Descriptor instead.
 func (*Retell) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{19}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Retell) GetInvitationId() string {
@@ -3287,7 +3422,7 @@ type Timers struct {
 
 func (x *Timers) Reset() {
 	*x = Timers{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[20]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3299,7 +3434,7 @@ func (x *Timers) String() string {
 func (*Timers) ProtoMessage() {}
 
 func (x *Timers) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[20]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3312,7 +3447,7 @@ func (x *Timers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Timers.ProtoReflect.Descriptor instead.
 func (*Timers) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{20}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Timers) GetNoResponseMs() uint32 {
@@ -3389,7 +3524,7 @@ type Send struct {
 
 func (x *Send) Reset() {
 	*x = Send{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[21]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3401,7 +3536,7 @@ func (x *Send) String() string {
 func (*Send) ProtoMessage() {}
 
 func (x *Send) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[21]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3414,7 +3549,7 @@ func (x *Send) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Send.ProtoReflect.Descriptor instead.
 func (*Send) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{21}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Send) GetRequestId() uint64 {
@@ -3531,7 +3666,7 @@ type Resumed struct {
 
 func (x *Resumed) Reset() {
 	*x = Resumed{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[22]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3543,7 +3678,7 @@ func (x *Resumed) String() string {
 func (*Resumed) ProtoMessage() {}
 
 func (x *Resumed) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[22]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3556,7 +3691,7 @@ func (x *Resumed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resumed.ProtoReflect.Descriptor instead.
 func (*Resumed) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{22}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Resumed) GetState() LocalInvitationState {
@@ -3594,7 +3729,7 @@ type Cancel struct {
 
 func (x *Cancel) Reset() {
 	*x = Cancel{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[23]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3606,7 +3741,7 @@ func (x *Cancel) String() string {
 func (*Cancel) ProtoMessage() {}
 
 func (x *Cancel) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[23]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3619,7 +3754,7 @@ func (x *Cancel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cancel.ProtoReflect.Descriptor instead.
 func (*Cancel) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{23}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Cancel) GetRequestId() uint64 {
@@ -3656,7 +3791,7 @@ type Accept struct {
 
 func (x *Accept) Reset() {
 	*x = Accept{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[24]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3668,7 +3803,7 @@ func (x *Accept) String() string {
 func (*Accept) ProtoMessage() {}
 
 func (x *Accept) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[24]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3681,7 +3816,7 @@ func (x *Accept) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Accept.ProtoReflect.Descriptor instead.
 func (*Accept) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{24}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Accept) GetRequestId() uint64 {
@@ -3720,7 +3855,7 @@ type Refuse struct {
 
 func (x *Refuse) Reset() {
 	*x = Refuse{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[25]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3732,7 +3867,7 @@ func (x *Refuse) String() string {
 func (*Refuse) ProtoMessage() {}
 
 func (x *Refuse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[25]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3745,7 +3880,7 @@ func (x *Refuse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refuse.ProtoReflect.Descriptor instead.
 func (*Refuse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{25}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Refuse) GetRequestId() uint64 {
@@ -3787,7 +3922,7 @@ type Query struct {
 
 func (x *Query) Reset() {
 	*x = Query{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[26]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3799,7 +3934,7 @@ func (x *Query) String() string {
 func (*Query) ProtoMessage() {}
 
 func (x *Query) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[26]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3812,7 +3947,7 @@ func (x *Query) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Query.ProtoReflect.Descriptor instead.
 func (*Query) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{26}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Query) GetRequestId() uint64 {
@@ -3849,7 +3984,7 @@ type Word struct {
 
 func (x *Word) Reset() {
 	*x = Word{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[27]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3861,7 +3996,7 @@ func (x *Word) String() string {
 func (*Word) ProtoMessage() {}
 
 func (x *Word) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[27]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3874,7 +4009,7 @@ func (x *Word) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Word.ProtoReflect.Descriptor instead.
 func (*Word) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{27}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Word) GetInvitationId() string {
@@ -3986,7 +4121,7 @@ type Sent struct {
 
 func (x *Sent) Reset() {
 	*x = Sent{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[28]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3998,7 +4133,7 @@ func (x *Sent) String() string {
 func (*Sent) ProtoMessage() {}
 
 func (x *Sent) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[28]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4011,7 +4146,7 @@ func (x *Sent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sent.ProtoReflect.Descriptor instead.
 func (*Sent) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{28}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Sent) GetRemainingMs() uint32 {
@@ -4035,7 +4170,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[29]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4047,7 +4182,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[29]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4060,7 +4195,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{29}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Seen) GetAccepting() *Accepting {
@@ -4088,7 +4223,7 @@ type Accepting struct {
 
 func (x *Accepting) Reset() {
 	*x = Accepting{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[30]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4100,7 +4235,7 @@ func (x *Accepting) String() string {
 func (*Accepting) ProtoMessage() {}
 
 func (x *Accepting) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[30]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4113,7 +4248,7 @@ func (x *Accepting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Accepting.ProtoReflect.Descriptor instead.
 func (*Accepting) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{30}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Accepting) GetResponse() string {
@@ -4133,7 +4268,7 @@ type Confirmed struct {
 
 func (x *Confirmed) Reset() {
 	*x = Confirmed{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[31]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4145,7 +4280,7 @@ func (x *Confirmed) String() string {
 func (*Confirmed) ProtoMessage() {}
 
 func (x *Confirmed) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[31]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4158,7 +4293,7 @@ func (x *Confirmed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Confirmed.ProtoReflect.Descriptor instead.
 func (*Confirmed) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{31}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Confirmed) GetCalleeDevice() string {
@@ -4178,7 +4313,7 @@ type LocalDone struct {
 
 func (x *LocalDone) Reset() {
 	*x = LocalDone{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[32]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4190,7 +4325,7 @@ func (x *LocalDone) String() string {
 func (*LocalDone) ProtoMessage() {}
 
 func (x *LocalDone) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[32]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4203,7 +4338,7 @@ func (x *LocalDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocalDone.ProtoReflect.Descriptor instead.
 func (*LocalDone) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{32}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *LocalDone) GetState() LocalInvitationState {
@@ -4224,7 +4359,7 @@ type RemoteDone struct {
 
 func (x *RemoteDone) Reset() {
 	*x = RemoteDone{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[33]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4236,7 +4371,7 @@ func (x *RemoteDone) String() string {
 func (*RemoteDone) ProtoMessage() {}
 
 func (x *RemoteDone) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[33]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4249,7 +4384,7 @@ func (x *RemoteDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoteDone.ProtoReflect.Descriptor instead.
 func (*RemoteDone) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{33}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *RemoteDone) GetState() RemoteInvitationState {
@@ -4268,7 +4403,7 @@ type Logout struct {
 
 func (x *Logout) Reset() {
 	*x = Logout{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[34]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4280,7 +4415,7 @@ func (x *Logout) String() string {
 func (*Logout) ProtoMessage() {}
 
 func (x *Logout) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[34]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4293,7 +4428,7 @@ func (x *Logout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Logout.ProtoReflect.Descriptor instead.
 func (*Logout) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{34}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{36}
 }
 
 // Ping is for clients that cannot send WebSocket pings (browsers). It is answered by a Pong with
@@ -4307,7 +4442,7 @@ type Ping struct {
 
 func (x *Ping) Reset() {
 	*x = Ping{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[35]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4319,7 +4454,7 @@ func (x *Ping) String() string {
 func (*Ping) ProtoMessage() {}
 
 func (x *Ping) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[35]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4332,7 +4467,7 @@ func (x *Ping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ping.ProtoReflect.Descriptor instead.
 func (*Ping) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{35}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Ping) GetNumber() uint64 {
@@ -4352,7 +4487,7 @@ type Pong struct {
 
 func (x *Pong) Reset() {
 	*x = Pong{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[36]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4364,7 +4499,7 @@ func (x *Pong) String() string {
 func (*Pong) ProtoMessage() {}
 
 func (x *Pong) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[36]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4377,7 +4512,7 @@ func (x *Pong) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pong.ProtoReflect.Descriptor instead.
 func (*Pong) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{36}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Pong) GetNumber() uint64 {
@@ -4413,7 +4548,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[37]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4425,7 +4560,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[37]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4438,7 +4573,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{37}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Answer) GetRequestId() uint64 {
@@ -4519,7 +4654,7 @@ type Address struct {
 
 func (x *Address) Reset() {
 	*x = Address{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[38]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4531,7 +4666,7 @@ func (x *Address) String() string {
 func (*Address) ProtoMessage() {}
 
 func (x *Address) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[38]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4544,7 +4679,7 @@ func (x *Address) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Address.ProtoReflect.Descriptor instead.
 func (*Address) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{38}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Address) GetCallees() []*AddressCallee {
@@ -4579,7 +4714,7 @@ type AddressCallee struct {
 
 func (x *AddressCallee) Reset() {
 	*x = AddressCallee{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[39]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4591,7 +4726,7 @@ func (x *AddressCallee) String() string {
 func (*AddressCallee) ProtoMessage() {}
 
 func (x *AddressCallee) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[39]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4604,7 +4739,7 @@ func (x *AddressCallee) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddressCallee.ProtoReflect.Descriptor instead.
 func (*AddressCallee) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{39}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *AddressCallee) GetUser() string {
@@ -4659,7 +4794,7 @@ type LocalView struct {
 
 func (x *LocalView) Reset() {
 	*x = LocalView{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[40]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4671,7 +4806,7 @@ func (x *LocalView) String() string {
 func (*LocalView) ProtoMessage() {}
 
 func (x *LocalView) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[40]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4684,7 +4819,7 @@ func (x *LocalView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocalView.ProtoReflect.Descriptor instead.
 func (*LocalView) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{40}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *LocalView) GetInvitationId() string {
@@ -4831,7 +4966,7 @@ type RemoteView struct {
 
 func (x *RemoteView) Reset() {
 	*x = RemoteView{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[41]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4843,7 +4978,7 @@ func (x *RemoteView) String() string {
 func (*RemoteView) ProtoMessage() {}
 
 func (x *RemoteView) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[41]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4856,7 +4991,7 @@ func (x *RemoteView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoteView.ProtoReflect.Descriptor instead.
 func (*RemoteView) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{41}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *RemoteView) GetInvitationId() string {
@@ -5003,7 +5138,7 @@ type Ending struct {
 
 func (x *Ending) Reset() {
 	*x = Ending{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[42]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5015,7 +5150,7 @@ func (x *Ending) String() string {
 func (*Ending) ProtoMessage() {}
 
 func (x *Ending) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[42]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5028,7 +5163,7 @@ func (x *Ending) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ending.ProtoReflect.Descriptor instead.
 func (*Ending) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{42}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Ending) GetCode() uint32 {
@@ -5124,7 +5259,7 @@ type Leg struct {
 
 func (x *Leg) Reset() {
 	*x = Leg{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[43]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5136,7 +5271,7 @@ func (x *Leg) String() string {
 func (*Leg) ProtoMessage() {}
 
 func (x *Leg) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[43]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5149,7 +5284,7 @@ func (x *Leg) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Leg.ProtoReflect.Descriptor instead.
 func (*Leg) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{43}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Leg) GetInvitationId() string {
@@ -5365,7 +5500,7 @@ type CallEnd struct {
 
 func (x *CallEnd) Reset() {
 	*x = CallEnd{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[44]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5377,7 +5512,7 @@ func (x *CallEnd) String() string {
 func (*CallEnd) ProtoMessage() {}
 
 func (x *CallEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[44]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5390,7 +5525,7 @@ func (x *CallEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallEnd.ProtoReflect.Descriptor instead.
 func (*CallEnd) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{44}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *CallEnd) GetReason() CallEndReason {
@@ -5488,7 +5623,7 @@ type LegView struct {
 
 func (x *LegView) Reset() {
 	*x = LegView{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[45]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5500,7 +5635,7 @@ func (x *LegView) String() string {
 func (*LegView) ProtoMessage() {}
 
 func (x *LegView) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[45]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5513,7 +5648,7 @@ func (x *LegView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LegView.ProtoReflect.Descriptor instead.
 func (*LegView) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{45}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *LegView) GetInvitationId() string {
@@ -5643,7 +5778,7 @@ type PeerLeg struct {
 
 func (x *PeerLeg) Reset() {
 	*x = PeerLeg{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[46]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5655,7 +5790,7 @@ func (x *PeerLeg) String() string {
 func (*PeerLeg) ProtoMessage() {}
 
 func (x *PeerLeg) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[46]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5668,7 +5803,7 @@ func (x *PeerLeg) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerLeg.ProtoReflect.Descriptor instead.
 func (*PeerLeg) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{46}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *PeerLeg) GetLegId() uint32 {
@@ -5760,7 +5895,7 @@ type CallMessage struct {
 
 func (x *CallMessage) Reset() {
 	*x = CallMessage{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[47]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5772,7 +5907,7 @@ func (x *CallMessage) String() string {
 func (*CallMessage) ProtoMessage() {}
 
 func (x *CallMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[47]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5785,7 +5920,7 @@ func (x *CallMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallMessage.ProtoReflect.Descriptor instead.
 func (*CallMessage) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{47}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *CallMessage) GetInvitationId() string {
@@ -5862,7 +5997,7 @@ type PeerMessage struct {
 
 func (x *PeerMessage) Reset() {
 	*x = PeerMessage{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[48]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5874,7 +6009,7 @@ func (x *PeerMessage) String() string {
 func (*PeerMessage) ProtoMessage() {}
 
 func (x *PeerMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[48]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5887,7 +6022,7 @@ func (x *PeerMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerMessage.ProtoReflect.Descriptor instead.
 func (*PeerMessage) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{48}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *PeerMessage) GetPeer() string {
@@ -5934,7 +6069,7 @@ type PeerReceipt struct {
 
 func (x *PeerReceipt) Reset() {
 	*x = PeerReceipt{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[49]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5946,7 +6081,7 @@ func (x *PeerReceipt) String() string {
 func (*PeerReceipt) ProtoMessage() {}
 
 func (x *PeerReceipt) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[49]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5959,7 +6094,7 @@ func (x *PeerReceipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerReceipt.ProtoReflect.Descriptor instead.
 func (*PeerReceipt) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{49}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *PeerReceipt) GetPeer() string {
@@ -6011,7 +6146,7 @@ type MessageError struct {
 
 func (x *MessageError) Reset() {
 	*x = MessageError{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[50]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6023,7 +6158,7 @@ func (x *MessageError) String() string {
 func (*MessageError) ProtoMessage() {}
 
 func (x *MessageError) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[50]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6036,7 +6171,7 @@ func (x *MessageError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageError.ProtoReflect.Descriptor instead.
 func (*MessageError) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{50}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *MessageError) GetInvitationId() string {
@@ -6102,7 +6237,7 @@ type PushApp struct {
 
 func (x *PushApp) Reset() {
 	*x = PushApp{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[51]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6114,7 +6249,7 @@ func (x *PushApp) String() string {
 func (*PushApp) ProtoMessage() {}
 
 func (x *PushApp) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[51]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6127,7 +6262,7 @@ func (x *PushApp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushApp.ProtoReflect.Descriptor instead.
 func (*PushApp) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{51}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *PushApp) GetName() string {
@@ -6179,7 +6314,7 @@ type RegisterPush struct {
 
 func (x *RegisterPush) Reset() {
 	*x = RegisterPush{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[52]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6191,7 +6326,7 @@ func (x *RegisterPush) String() string {
 func (*RegisterPush) ProtoMessage() {}
 
 func (x *RegisterPush) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[52]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6204,7 +6339,7 @@ func (x *RegisterPush) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterPush.ProtoReflect.Descriptor instead.
 func (*RegisterPush) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{52}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *RegisterPush) GetRequestId() uint64 {
@@ -6272,7 +6407,7 @@ type UnregisterPush struct {
 
 func (x *UnregisterPush) Reset() {
 	*x = UnregisterPush{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[53]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6284,7 +6419,7 @@ func (x *UnregisterPush) String() string {
 func (*UnregisterPush) ProtoMessage() {}
 
 func (x *UnregisterPush) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[53]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6297,7 +6432,7 @@ func (x *UnregisterPush) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnregisterPush.ProtoReflect.Descriptor instead.
 func (*UnregisterPush) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{53}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *UnregisterPush) GetRequestId() uint64 {
@@ -6339,7 +6474,7 @@ type PushAnswer struct {
 
 func (x *PushAnswer) Reset() {
 	*x = PushAnswer{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[54]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6351,7 +6486,7 @@ func (x *PushAnswer) String() string {
 func (*PushAnswer) ProtoMessage() {}
 
 func (x *PushAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[54]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6364,7 +6499,7 @@ func (x *PushAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushAnswer.ProtoReflect.Descriptor instead.
 func (*PushAnswer) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{54}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *PushAnswer) GetRequestId() uint64 {
@@ -6405,7 +6540,7 @@ type QueryCalls struct {
 
 func (x *QueryCalls) Reset() {
 	*x = QueryCalls{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[55]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6417,7 +6552,7 @@ func (x *QueryCalls) String() string {
 func (*QueryCalls) ProtoMessage() {}
 
 func (x *QueryCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[55]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6430,7 +6565,7 @@ func (x *QueryCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryCalls.ProtoReflect.Descriptor instead.
 func (*QueryCalls) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{55}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *QueryCalls) GetRequestId() uint64 {
@@ -6454,7 +6589,7 @@ type OngoingCalls struct {
 
 func (x *OngoingCalls) Reset() {
 	*x = OngoingCalls{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[56]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6466,7 +6601,7 @@ func (x *OngoingCalls) String() string {
 func (*OngoingCalls) ProtoMessage() {}
 
 func (x *OngoingCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[56]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6479,7 +6614,7 @@ func (x *OngoingCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OngoingCalls.ProtoReflect.Descriptor instead.
 func (*OngoingCalls) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{56}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *OngoingCalls) GetRequestId() uint64 {
@@ -6543,7 +6678,7 @@ type OngoingCall struct {
 
 func (x *OngoingCall) Reset() {
 	*x = OngoingCall{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[57]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6555,7 +6690,7 @@ func (x *OngoingCall) String() string {
 func (*OngoingCall) ProtoMessage() {}
 
 func (x *OngoingCall) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[57]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6568,7 +6703,7 @@ func (x *OngoingCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OngoingCall.ProtoReflect.Descriptor instead.
 func (*OngoingCall) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{57}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *OngoingCall) GetInvitationId() string {
@@ -6694,7 +6829,7 @@ type QueryIce struct {
 
 func (x *QueryIce) Reset() {
 	*x = QueryIce{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[58]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6706,7 +6841,7 @@ func (x *QueryIce) String() string {
 func (*QueryIce) ProtoMessage() {}
 
 func (x *QueryIce) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[58]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6719,7 +6854,7 @@ func (x *QueryIce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryIce.ProtoReflect.Descriptor instead.
 func (*QueryIce) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{58}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *QueryIce) GetRequestId() uint64 {
@@ -6746,7 +6881,7 @@ type Ice struct {
 
 func (x *Ice) Reset() {
 	*x = Ice{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[59]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6758,7 +6893,7 @@ func (x *Ice) String() string {
 func (*Ice) ProtoMessage() {}
 
 func (x *Ice) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[59]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6771,7 +6906,7 @@ func (x *Ice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ice.ProtoReflect.Descriptor instead.
 func (*Ice) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{59}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Ice) GetRequestId() uint64 {
@@ -6829,7 +6964,7 @@ type IceServer struct {
 
 func (x *IceServer) Reset() {
 	*x = IceServer{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[60]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6841,7 +6976,7 @@ func (x *IceServer) String() string {
 func (*IceServer) ProtoMessage() {}
 
 func (x *IceServer) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[60]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6854,7 +6989,7 @@ func (x *IceServer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IceServer.ProtoReflect.Descriptor instead.
 func (*IceServer) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{60}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *IceServer) GetUrls() []string {
@@ -6899,7 +7034,7 @@ type Roster struct {
 
 func (x *Roster) Reset() {
 	*x = Roster{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[61]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6911,7 +7046,7 @@ func (x *Roster) String() string {
 func (*Roster) ProtoMessage() {}
 
 func (x *Roster) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[61]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6924,7 +7059,7 @@ func (x *Roster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Roster.ProtoReflect.Descriptor instead.
 func (*Roster) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{61}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *Roster) GetCallId() string {
@@ -6998,7 +7133,7 @@ type CallMember struct {
 
 func (x *CallMember) Reset() {
 	*x = CallMember{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[62]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7010,7 +7145,7 @@ func (x *CallMember) String() string {
 func (*CallMember) ProtoMessage() {}
 
 func (x *CallMember) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[62]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7023,7 +7158,7 @@ func (x *CallMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallMember.ProtoReflect.Descriptor instead.
 func (*CallMember) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{62}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *CallMember) GetUser() string {
@@ -7140,7 +7275,7 @@ type Add struct {
 
 func (x *Add) Reset() {
 	*x = Add{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[63]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7152,7 +7287,7 @@ func (x *Add) String() string {
 func (*Add) ProtoMessage() {}
 
 func (x *Add) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[63]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7165,7 +7300,7 @@ func (x *Add) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Add.ProtoReflect.Descriptor instead.
 func (*Add) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{63}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Add) GetRequestId() uint64 {
@@ -7264,7 +7399,7 @@ type AddState struct {
 
 func (x *AddState) Reset() {
 	*x = AddState{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[64]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7276,7 +7411,7 @@ func (x *AddState) String() string {
 func (*AddState) ProtoMessage() {}
 
 func (x *AddState) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[64]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7289,7 +7424,7 @@ func (x *AddState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddState.ProtoReflect.Descriptor instead.
 func (*AddState) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{64}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *AddState) GetRequestId() uint64 {
@@ -7351,7 +7486,7 @@ type LegGroup struct {
 
 func (x *LegGroup) Reset() {
 	*x = LegGroup{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[65]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7363,7 +7498,7 @@ func (x *LegGroup) String() string {
 func (*LegGroup) ProtoMessage() {}
 
 func (x *LegGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[65]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7376,7 +7511,7 @@ func (x *LegGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LegGroup.ProtoReflect.Descriptor instead.
 func (*LegGroup) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{65}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *LegGroup) GetCallId() string {
@@ -7418,7 +7553,7 @@ type Room struct {
 
 func (x *Room) Reset() {
 	*x = Room{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[66]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7430,7 +7565,7 @@ func (x *Room) String() string {
 func (*Room) ProtoMessage() {}
 
 func (x *Room) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[66]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7443,7 +7578,7 @@ func (x *Room) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Room.ProtoReflect.Descriptor instead.
 func (*Room) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{66}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Room) GetUrl() string {
@@ -7490,7 +7625,7 @@ type Quality struct {
 
 func (x *Quality) Reset() {
 	*x = Quality{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[67]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7502,7 +7637,7 @@ func (x *Quality) String() string {
 func (*Quality) ProtoMessage() {}
 
 func (x *Quality) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[67]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7515,7 +7650,7 @@ func (x *Quality) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quality.ProtoReflect.Descriptor instead.
 func (*Quality) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{67}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *Quality) GetConnectMs() uint32 {
@@ -7599,7 +7734,7 @@ var File_ringfleet_client_v1_client_proto protoreflect.FileDescriptor
 
 const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\n" +
-	" ringfleet/client/v1/client.proto\x12\x13ringfleet.client.v1\"\xc8\v\n" +
+	" ringfleet/client/v1/client.proto\x12\x13ringfleet.client.v1\"\xfc\v\n" +
 	"\vClientFrame\x122\n" +
 	"\x05login\x18\x01 \x01(\v2\x1a.ringfleet.client.v1.LoginH\x00R\x05login\x12/\n" +
 	"\x04send\x18\x02 \x01(\v2\x19.ringfleet.client.v1.SendH\x00R\x04send\x125\n" +
@@ -7626,9 +7761,9 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\vquery_calls\x18\x16 \x01(\v2\x1f.ringfleet.client.v1.QueryCallsH\x00R\n" +
 	"queryCalls\x12<\n" +
 	"\tquery_ice\x18\x17 \x01(\v2\x1d.ringfleet.client.v1.QueryIceH\x00R\bqueryIce\x12,\n" +
-	"\x03add\x18\x18 \x01(\v2\x18.ringfleet.client.v1.AddH\x00R\x03addB\a\n" +
-	"\x05frame\"\xdb\n" +
-	"\n" +
+	"\x03add\x18\x18 \x01(\v2\x18.ringfleet.client.v1.AddH\x00R\x03add\x122\n" +
+	"\x05hurry\x18\x19 \x01(\v2\x1a.ringfleet.client.v1.HurryH\x00R\x05hurryB\a\n" +
+	"\x05frame\"\x92\v\n" +
 	"\vServerFrame\x128\n" +
 	"\awelcome\x18\x01 \x01(\v2\x1c.ringfleet.client.v1.WelcomeH\x00R\awelcome\x125\n" +
 	"\x06answer\x18\x02 \x01(\v2\x1b.ringfleet.client.v1.AnswerH\x00R\x06answer\x126\n" +
@@ -7653,8 +7788,9 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\ahistory\x18\x13 \x01(\v2\x1c.ringfleet.client.v1.HistoryH\x00R\ahistory\x12H\n" +
 	"\rongoing_calls\x18\x14 \x01(\v2!.ringfleet.client.v1.OngoingCallsH\x00R\fongoingCalls\x12,\n" +
 	"\x03ice\x18\x15 \x01(\v2\x18.ringfleet.client.v1.IceH\x00R\x03ice\x12<\n" +
-	"\tadd_state\x18\x16 \x01(\v2\x1d.ringfleet.client.v1.AddStateH\x00R\baddStateB\a\n" +
-	"\x05frame\"\xef\x03\n" +
+	"\tadd_state\x18\x16 \x01(\v2\x1d.ringfleet.client.v1.AddStateH\x00R\baddState\x125\n" +
+	"\x06queued\x18\x17 \x01(\v2\x1b.ringfleet.client.v1.QueuedH\x00R\x06queuedB\a\n" +
+	"\x05frame\"\xb6\x04\n" +
 	"\x05Login\x12\x1f\n" +
 	"\vmin_version\x18\x01 \x01(\rR\n" +
 	"minVersion\x12\x1f\n" +
@@ -7675,7 +7811,12 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x04name\x18\r \x01(\tR\x04name\x12\x18\n" +
 	"\apicture\x18\x0e \x01(\tR\apicture\x12\x16\n" +
 	"\x06groups\x18\x0f \x01(\bR\x06groups\x12(\n" +
-	"\x10obeys_relay_only\x18\x10 \x01(\bR\x0eobeysRelayOnly\"E\n" +
+	"\x10obeys_relay_only\x18\x10 \x01(\bR\x0eobeysRelayOnly\x12\x14\n" +
+	"\x05waits\x18\x14 \x01(\bR\x05waits\x12\x17\n" +
+	"\ain_call\x18\x15 \x01(\bR\x06inCall\x12\x16\n" +
+	"\x06active\x18\x16 \x01(\bR\x06active\"\b\n" +
+	"\x06Queued\"\a\n" +
+	"\x05Hurry\"E\n" +
 	"\x04Busy\x12!\n" +
 	"\fremaining_ms\x18\x01 \x01(\rR\vremainingMs\x12\x1a\n" +
 	"\bresponse\x18\x02 \x01(\tR\bresponse\"Z\n" +
@@ -8311,7 +8452,7 @@ func file_ringfleet_client_v1_client_proto_rawDescGZIP() []byte {
 }
 
 var file_ringfleet_client_v1_client_proto_enumTypes = make([]protoimpl.EnumInfo, 12)
-var file_ringfleet_client_v1_client_proto_msgTypes = make([]protoimpl.MessageInfo, 68)
+var file_ringfleet_client_v1_client_proto_msgTypes = make([]protoimpl.MessageInfo, 70)
 var file_ringfleet_client_v1_client_proto_goTypes = []any{
 	(LocalInvitationState)(0),   // 0: ringfleet.client.v1.LocalInvitationState
 	(RemoteInvitationState)(0),  // 1: ringfleet.client.v1.RemoteInvitationState
@@ -8328,198 +8469,202 @@ var file_ringfleet_client_v1_client_proto_goTypes = []any{
 	(*ClientFrame)(nil),         // 12: ringfleet.client.v1.ClientFrame
 	(*ServerFrame)(nil),         // 13: ringfleet.client.v1.ServerFrame
 	(*Login)(nil),               // 14: ringfleet.client.v1.Login
-	(*Busy)(nil),                // 15: ringfleet.client.v1.Busy
-	(*DoNotDisturb)(nil),        // 16: ringfleet.client.v1.DoNotDisturb
-	(*DoNotDisturbState)(nil),   // 17: ringfleet.client.v1.DoNotDisturbState
-	(*Welcome)(nil),             // 18: ringfleet.client.v1.Welcome
-	(*Renew)(nil),               // 19: ringfleet.client.v1.Renew
-	(*TokenState)(nil),          // 20: ringfleet.client.v1.TokenState
-	(*QueryPresence)(nil),       // 21: ringfleet.client.v1.QueryPresence
-	(*Presence)(nil),            // 22: ringfleet.client.v1.Presence
-	(*UserActivity)(nil),        // 23: ringfleet.client.v1.UserActivity
-	(*QueryMissed)(nil),         // 24: ringfleet.client.v1.QueryMissed
-	(*Missed)(nil),              // 25: ringfleet.client.v1.Missed
-	(*MissedCall)(nil),          // 26: ringfleet.client.v1.MissedCall
-	(*QueryHistory)(nil),        // 27: ringfleet.client.v1.QueryHistory
-	(*History)(nil),             // 28: ringfleet.client.v1.History
-	(*PastCall)(nil),            // 29: ringfleet.client.v1.PastCall
-	(*Heartbeat)(nil),           // 30: ringfleet.client.v1.Heartbeat
-	(*Retell)(nil),              // 31: ringfleet.client.v1.Retell
-	(*Timers)(nil),              // 32: ringfleet.client.v1.Timers
-	(*Send)(nil),                // 33: ringfleet.client.v1.Send
-	(*Resumed)(nil),             // 34: ringfleet.client.v1.Resumed
-	(*Cancel)(nil),              // 35: ringfleet.client.v1.Cancel
-	(*Accept)(nil),              // 36: ringfleet.client.v1.Accept
-	(*Refuse)(nil),              // 37: ringfleet.client.v1.Refuse
-	(*Query)(nil),               // 38: ringfleet.client.v1.Query
-	(*Word)(nil),                // 39: ringfleet.client.v1.Word
-	(*Sent)(nil),                // 40: ringfleet.client.v1.Sent
-	(*Seen)(nil),                // 41: ringfleet.client.v1.Seen
-	(*Accepting)(nil),           // 42: ringfleet.client.v1.Accepting
-	(*Confirmed)(nil),           // 43: ringfleet.client.v1.Confirmed
-	(*LocalDone)(nil),           // 44: ringfleet.client.v1.LocalDone
-	(*RemoteDone)(nil),          // 45: ringfleet.client.v1.RemoteDone
-	(*Logout)(nil),              // 46: ringfleet.client.v1.Logout
-	(*Ping)(nil),                // 47: ringfleet.client.v1.Ping
-	(*Pong)(nil),                // 48: ringfleet.client.v1.Pong
-	(*Answer)(nil),              // 49: ringfleet.client.v1.Answer
-	(*Address)(nil),             // 50: ringfleet.client.v1.Address
-	(*AddressCallee)(nil),       // 51: ringfleet.client.v1.AddressCallee
-	(*LocalView)(nil),           // 52: ringfleet.client.v1.LocalView
-	(*RemoteView)(nil),          // 53: ringfleet.client.v1.RemoteView
-	(*Ending)(nil),              // 54: ringfleet.client.v1.Ending
-	(*Leg)(nil),                 // 55: ringfleet.client.v1.Leg
-	(*CallEnd)(nil),             // 56: ringfleet.client.v1.CallEnd
-	(*LegView)(nil),             // 57: ringfleet.client.v1.LegView
-	(*PeerLeg)(nil),             // 58: ringfleet.client.v1.PeerLeg
-	(*CallMessage)(nil),         // 59: ringfleet.client.v1.CallMessage
-	(*PeerMessage)(nil),         // 60: ringfleet.client.v1.PeerMessage
-	(*PeerReceipt)(nil),         // 61: ringfleet.client.v1.PeerReceipt
-	(*MessageError)(nil),        // 62: ringfleet.client.v1.MessageError
-	(*PushApp)(nil),             // 63: ringfleet.client.v1.PushApp
-	(*RegisterPush)(nil),        // 64: ringfleet.client.v1.RegisterPush
-	(*UnregisterPush)(nil),      // 65: ringfleet.client.v1.UnregisterPush
-	(*PushAnswer)(nil),          // 66: ringfleet.client.v1.PushAnswer
-	(*QueryCalls)(nil),          // 67: ringfleet.client.v1.QueryCalls
-	(*OngoingCalls)(nil),        // 68: ringfleet.client.v1.OngoingCalls
-	(*OngoingCall)(nil),         // 69: ringfleet.client.v1.OngoingCall
-	(*QueryIce)(nil),            // 70: ringfleet.client.v1.QueryIce
-	(*Ice)(nil),                 // 71: ringfleet.client.v1.Ice
-	(*IceServer)(nil),           // 72: ringfleet.client.v1.IceServer
-	(*Roster)(nil),              // 73: ringfleet.client.v1.Roster
-	(*CallMember)(nil),          // 74: ringfleet.client.v1.CallMember
-	(*Add)(nil),                 // 75: ringfleet.client.v1.Add
-	(*AddState)(nil),            // 76: ringfleet.client.v1.AddState
-	(*LegGroup)(nil),            // 77: ringfleet.client.v1.LegGroup
-	(*Room)(nil),                // 78: ringfleet.client.v1.Room
-	(*Quality)(nil),             // 79: ringfleet.client.v1.Quality
+	(*Queued)(nil),              // 15: ringfleet.client.v1.Queued
+	(*Hurry)(nil),               // 16: ringfleet.client.v1.Hurry
+	(*Busy)(nil),                // 17: ringfleet.client.v1.Busy
+	(*DoNotDisturb)(nil),        // 18: ringfleet.client.v1.DoNotDisturb
+	(*DoNotDisturbState)(nil),   // 19: ringfleet.client.v1.DoNotDisturbState
+	(*Welcome)(nil),             // 20: ringfleet.client.v1.Welcome
+	(*Renew)(nil),               // 21: ringfleet.client.v1.Renew
+	(*TokenState)(nil),          // 22: ringfleet.client.v1.TokenState
+	(*QueryPresence)(nil),       // 23: ringfleet.client.v1.QueryPresence
+	(*Presence)(nil),            // 24: ringfleet.client.v1.Presence
+	(*UserActivity)(nil),        // 25: ringfleet.client.v1.UserActivity
+	(*QueryMissed)(nil),         // 26: ringfleet.client.v1.QueryMissed
+	(*Missed)(nil),              // 27: ringfleet.client.v1.Missed
+	(*MissedCall)(nil),          // 28: ringfleet.client.v1.MissedCall
+	(*QueryHistory)(nil),        // 29: ringfleet.client.v1.QueryHistory
+	(*History)(nil),             // 30: ringfleet.client.v1.History
+	(*PastCall)(nil),            // 31: ringfleet.client.v1.PastCall
+	(*Heartbeat)(nil),           // 32: ringfleet.client.v1.Heartbeat
+	(*Retell)(nil),              // 33: ringfleet.client.v1.Retell
+	(*Timers)(nil),              // 34: ringfleet.client.v1.Timers
+	(*Send)(nil),                // 35: ringfleet.client.v1.Send
+	(*Resumed)(nil),             // 36: ringfleet.client.v1.Resumed
+	(*Cancel)(nil),              // 37: ringfleet.client.v1.Cancel
+	(*Accept)(nil),              // 38: ringfleet.client.v1.Accept
+	(*Refuse)(nil),              // 39: ringfleet.client.v1.Refuse
+	(*Query)(nil),               // 40: ringfleet.client.v1.Query
+	(*Word)(nil),                // 41: ringfleet.client.v1.Word
+	(*Sent)(nil),                // 42: ringfleet.client.v1.Sent
+	(*Seen)(nil),                // 43: ringfleet.client.v1.Seen
+	(*Accepting)(nil),           // 44: ringfleet.client.v1.Accepting
+	(*Confirmed)(nil),           // 45: ringfleet.client.v1.Confirmed
+	(*LocalDone)(nil),           // 46: ringfleet.client.v1.LocalDone
+	(*RemoteDone)(nil),          // 47: ringfleet.client.v1.RemoteDone
+	(*Logout)(nil),              // 48: ringfleet.client.v1.Logout
+	(*Ping)(nil),                // 49: ringfleet.client.v1.Ping
+	(*Pong)(nil),                // 50: ringfleet.client.v1.Pong
+	(*Answer)(nil),              // 51: ringfleet.client.v1.Answer
+	(*Address)(nil),             // 52: ringfleet.client.v1.Address
+	(*AddressCallee)(nil),       // 53: ringfleet.client.v1.AddressCallee
+	(*LocalView)(nil),           // 54: ringfleet.client.v1.LocalView
+	(*RemoteView)(nil),          // 55: ringfleet.client.v1.RemoteView
+	(*Ending)(nil),              // 56: ringfleet.client.v1.Ending
+	(*Leg)(nil),                 // 57: ringfleet.client.v1.Leg
+	(*CallEnd)(nil),             // 58: ringfleet.client.v1.CallEnd
+	(*LegView)(nil),             // 59: ringfleet.client.v1.LegView
+	(*PeerLeg)(nil),             // 60: ringfleet.client.v1.PeerLeg
+	(*CallMessage)(nil),         // 61: ringfleet.client.v1.CallMessage
+	(*PeerMessage)(nil),         // 62: ringfleet.client.v1.PeerMessage
+	(*PeerReceipt)(nil),         // 63: ringfleet.client.v1.PeerReceipt
+	(*MessageError)(nil),        // 64: ringfleet.client.v1.MessageError
+	(*PushApp)(nil),             // 65: ringfleet.client.v1.PushApp
+	(*RegisterPush)(nil),        // 66: ringfleet.client.v1.RegisterPush
+	(*UnregisterPush)(nil),      // 67: ringfleet.client.v1.UnregisterPush
+	(*PushAnswer)(nil),          // 68: ringfleet.client.v1.PushAnswer
+	(*QueryCalls)(nil),          // 69: ringfleet.client.v1.QueryCalls
+	(*OngoingCalls)(nil),        // 70: ringfleet.client.v1.OngoingCalls
+	(*OngoingCall)(nil),         // 71: ringfleet.client.v1.OngoingCall
+	(*QueryIce)(nil),            // 72: ringfleet.client.v1.QueryIce
+	(*Ice)(nil),                 // 73: ringfleet.client.v1.Ice
+	(*IceServer)(nil),           // 74: ringfleet.client.v1.IceServer
+	(*Roster)(nil),              // 75: ringfleet.client.v1.Roster
+	(*CallMember)(nil),          // 76: ringfleet.client.v1.CallMember
+	(*Add)(nil),                 // 77: ringfleet.client.v1.Add
+	(*AddState)(nil),            // 78: ringfleet.client.v1.AddState
+	(*LegGroup)(nil),            // 79: ringfleet.client.v1.LegGroup
+	(*Room)(nil),                // 80: ringfleet.client.v1.Room
+	(*Quality)(nil),             // 81: ringfleet.client.v1.Quality
 }
 var file_ringfleet_client_v1_client_proto_depIdxs = []int32{
 	14,  // 0: ringfleet.client.v1.ClientFrame.login:type_name -> ringfleet.client.v1.Login
-	33,  // 1: ringfleet.client.v1.ClientFrame.send:type_name -> ringfleet.client.v1.Send
-	35,  // 2: ringfleet.client.v1.ClientFrame.cancel:type_name -> ringfleet.client.v1.Cancel
-	36,  // 3: ringfleet.client.v1.ClientFrame.accept:type_name -> ringfleet.client.v1.Accept
-	37,  // 4: ringfleet.client.v1.ClientFrame.refuse:type_name -> ringfleet.client.v1.Refuse
-	38,  // 5: ringfleet.client.v1.ClientFrame.query:type_name -> ringfleet.client.v1.Query
-	39,  // 6: ringfleet.client.v1.ClientFrame.word:type_name -> ringfleet.client.v1.Word
-	46,  // 7: ringfleet.client.v1.ClientFrame.logout:type_name -> ringfleet.client.v1.Logout
-	47,  // 8: ringfleet.client.v1.ClientFrame.ping:type_name -> ringfleet.client.v1.Ping
-	19,  // 9: ringfleet.client.v1.ClientFrame.renew:type_name -> ringfleet.client.v1.Renew
-	21,  // 10: ringfleet.client.v1.ClientFrame.query_presence:type_name -> ringfleet.client.v1.QueryPresence
-	15,  // 11: ringfleet.client.v1.ClientFrame.busy:type_name -> ringfleet.client.v1.Busy
-	24,  // 12: ringfleet.client.v1.ClientFrame.query_missed:type_name -> ringfleet.client.v1.QueryMissed
-	16,  // 13: ringfleet.client.v1.ClientFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturb
-	55,  // 14: ringfleet.client.v1.ClientFrame.leg:type_name -> ringfleet.client.v1.Leg
-	59,  // 15: ringfleet.client.v1.ClientFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
-	60,  // 16: ringfleet.client.v1.ClientFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
-	61,  // 17: ringfleet.client.v1.ClientFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
-	64,  // 18: ringfleet.client.v1.ClientFrame.register_push:type_name -> ringfleet.client.v1.RegisterPush
-	65,  // 19: ringfleet.client.v1.ClientFrame.unregister_push:type_name -> ringfleet.client.v1.UnregisterPush
-	27,  // 20: ringfleet.client.v1.ClientFrame.query_history:type_name -> ringfleet.client.v1.QueryHistory
-	67,  // 21: ringfleet.client.v1.ClientFrame.query_calls:type_name -> ringfleet.client.v1.QueryCalls
-	70,  // 22: ringfleet.client.v1.ClientFrame.query_ice:type_name -> ringfleet.client.v1.QueryIce
-	75,  // 23: ringfleet.client.v1.ClientFrame.add:type_name -> ringfleet.client.v1.Add
-	18,  // 24: ringfleet.client.v1.ServerFrame.welcome:type_name -> ringfleet.client.v1.Welcome
-	49,  // 25: ringfleet.client.v1.ServerFrame.answer:type_name -> ringfleet.client.v1.Answer
-	52,  // 26: ringfleet.client.v1.ServerFrame.local:type_name -> ringfleet.client.v1.LocalView
-	53,  // 27: ringfleet.client.v1.ServerFrame.remote:type_name -> ringfleet.client.v1.RemoteView
-	54,  // 28: ringfleet.client.v1.ServerFrame.ending:type_name -> ringfleet.client.v1.Ending
-	48,  // 29: ringfleet.client.v1.ServerFrame.pong:type_name -> ringfleet.client.v1.Pong
-	31,  // 30: ringfleet.client.v1.ServerFrame.retell:type_name -> ringfleet.client.v1.Retell
-	20,  // 31: ringfleet.client.v1.ServerFrame.token:type_name -> ringfleet.client.v1.TokenState
-	22,  // 32: ringfleet.client.v1.ServerFrame.presence:type_name -> ringfleet.client.v1.Presence
-	30,  // 33: ringfleet.client.v1.ServerFrame.heartbeat:type_name -> ringfleet.client.v1.Heartbeat
-	25,  // 34: ringfleet.client.v1.ServerFrame.missed:type_name -> ringfleet.client.v1.Missed
-	17,  // 35: ringfleet.client.v1.ServerFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturbState
-	57,  // 36: ringfleet.client.v1.ServerFrame.leg:type_name -> ringfleet.client.v1.LegView
-	59,  // 37: ringfleet.client.v1.ServerFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
-	60,  // 38: ringfleet.client.v1.ServerFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
-	61,  // 39: ringfleet.client.v1.ServerFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
-	62,  // 40: ringfleet.client.v1.ServerFrame.message_error:type_name -> ringfleet.client.v1.MessageError
-	66,  // 41: ringfleet.client.v1.ServerFrame.push_answer:type_name -> ringfleet.client.v1.PushAnswer
-	28,  // 42: ringfleet.client.v1.ServerFrame.history:type_name -> ringfleet.client.v1.History
-	68,  // 43: ringfleet.client.v1.ServerFrame.ongoing_calls:type_name -> ringfleet.client.v1.OngoingCalls
-	71,  // 44: ringfleet.client.v1.ServerFrame.ice:type_name -> ringfleet.client.v1.Ice
-	76,  // 45: ringfleet.client.v1.ServerFrame.add_state:type_name -> ringfleet.client.v1.AddState
-	39,  // 46: ringfleet.client.v1.Login.words:type_name -> ringfleet.client.v1.Word
-	15,  // 47: ringfleet.client.v1.Login.busy:type_name -> ringfleet.client.v1.Busy
-	15,  // 48: ringfleet.client.v1.DoNotDisturb.set:type_name -> ringfleet.client.v1.Busy
-	4,   // 49: ringfleet.client.v1.DoNotDisturbState.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	32,  // 50: ringfleet.client.v1.Welcome.timers:type_name -> ringfleet.client.v1.Timers
-	63,  // 51: ringfleet.client.v1.Welcome.push_apps:type_name -> ringfleet.client.v1.PushApp
-	4,   // 52: ringfleet.client.v1.Presence.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	23,  // 53: ringfleet.client.v1.Presence.activities:type_name -> ringfleet.client.v1.UserActivity
-	4,   // 54: ringfleet.client.v1.Missed.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	26,  // 55: ringfleet.client.v1.Missed.calls:type_name -> ringfleet.client.v1.MissedCall
-	5,   // 56: ringfleet.client.v1.MissedCall.reason:type_name -> ringfleet.client.v1.Reason
-	74,  // 57: ringfleet.client.v1.MissedCall.members:type_name -> ringfleet.client.v1.CallMember
-	4,   // 58: ringfleet.client.v1.History.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	29,  // 59: ringfleet.client.v1.History.calls:type_name -> ringfleet.client.v1.PastCall
-	6,   // 60: ringfleet.client.v1.PastCall.side:type_name -> ringfleet.client.v1.Side
-	5,   // 61: ringfleet.client.v1.PastCall.reason:type_name -> ringfleet.client.v1.Reason
-	74,  // 62: ringfleet.client.v1.PastCall.members:type_name -> ringfleet.client.v1.CallMember
-	6,   // 63: ringfleet.client.v1.Retell.side:type_name -> ringfleet.client.v1.Side
-	32,  // 64: ringfleet.client.v1.Send.timers:type_name -> ringfleet.client.v1.Timers
-	34,  // 65: ringfleet.client.v1.Send.resumed:type_name -> ringfleet.client.v1.Resumed
-	0,   // 66: ringfleet.client.v1.Resumed.state:type_name -> ringfleet.client.v1.LocalInvitationState
-	41,  // 67: ringfleet.client.v1.Word.seen:type_name -> ringfleet.client.v1.Seen
-	43,  // 68: ringfleet.client.v1.Word.confirmed:type_name -> ringfleet.client.v1.Confirmed
-	44,  // 69: ringfleet.client.v1.Word.local_done:type_name -> ringfleet.client.v1.LocalDone
-	45,  // 70: ringfleet.client.v1.Word.remote_done:type_name -> ringfleet.client.v1.RemoteDone
-	40,  // 71: ringfleet.client.v1.Word.sent:type_name -> ringfleet.client.v1.Sent
-	42,  // 72: ringfleet.client.v1.Seen.accepting:type_name -> ringfleet.client.v1.Accepting
-	0,   // 73: ringfleet.client.v1.LocalDone.state:type_name -> ringfleet.client.v1.LocalInvitationState
-	1,   // 74: ringfleet.client.v1.RemoteDone.state:type_name -> ringfleet.client.v1.RemoteInvitationState
-	4,   // 75: ringfleet.client.v1.Answer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	52,  // 76: ringfleet.client.v1.Answer.local:type_name -> ringfleet.client.v1.LocalView
-	53,  // 77: ringfleet.client.v1.Answer.remote:type_name -> ringfleet.client.v1.RemoteView
-	50,  // 78: ringfleet.client.v1.Answer.address:type_name -> ringfleet.client.v1.Address
-	51,  // 79: ringfleet.client.v1.Address.callees:type_name -> ringfleet.client.v1.AddressCallee
-	0,   // 80: ringfleet.client.v1.LocalView.state:type_name -> ringfleet.client.v1.LocalInvitationState
-	2,   // 81: ringfleet.client.v1.LocalView.code:type_name -> ringfleet.client.v1.LocalInvitationError
-	5,   // 82: ringfleet.client.v1.LocalView.reason:type_name -> ringfleet.client.v1.Reason
-	1,   // 83: ringfleet.client.v1.RemoteView.state:type_name -> ringfleet.client.v1.RemoteInvitationState
-	3,   // 84: ringfleet.client.v1.RemoteView.code:type_name -> ringfleet.client.v1.RemoteInvitationError
-	5,   // 85: ringfleet.client.v1.RemoteView.reason:type_name -> ringfleet.client.v1.Reason
-	73,  // 86: ringfleet.client.v1.RemoteView.roster:type_name -> ringfleet.client.v1.Roster
-	6,   // 87: ringfleet.client.v1.Leg.side:type_name -> ringfleet.client.v1.Side
-	56,  // 88: ringfleet.client.v1.Leg.end:type_name -> ringfleet.client.v1.CallEnd
-	8,   // 89: ringfleet.client.v1.Leg.media:type_name -> ringfleet.client.v1.Media
-	77,  // 90: ringfleet.client.v1.Leg.group:type_name -> ringfleet.client.v1.LegGroup
-	10,  // 91: ringfleet.client.v1.Leg.microphone:type_name -> ringfleet.client.v1.Microphone
-	79,  // 92: ringfleet.client.v1.Leg.quality:type_name -> ringfleet.client.v1.Quality
-	11,  // 93: ringfleet.client.v1.Leg.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
-	7,   // 94: ringfleet.client.v1.CallEnd.reason:type_name -> ringfleet.client.v1.CallEndReason
-	6,   // 95: ringfleet.client.v1.CallEnd.by:type_name -> ringfleet.client.v1.Side
-	58,  // 96: ringfleet.client.v1.LegView.peers:type_name -> ringfleet.client.v1.PeerLeg
-	56,  // 97: ringfleet.client.v1.LegView.end:type_name -> ringfleet.client.v1.CallEnd
-	69,  // 98: ringfleet.client.v1.LegView.joined:type_name -> ringfleet.client.v1.OngoingCall
-	73,  // 99: ringfleet.client.v1.LegView.roster:type_name -> ringfleet.client.v1.Roster
-	78,  // 100: ringfleet.client.v1.LegView.room:type_name -> ringfleet.client.v1.Room
-	10,  // 101: ringfleet.client.v1.PeerLeg.microphone:type_name -> ringfleet.client.v1.Microphone
-	11,  // 102: ringfleet.client.v1.PeerLeg.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
-	4,   // 103: ringfleet.client.v1.MessageError.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	4,   // 104: ringfleet.client.v1.PushAnswer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	4,   // 105: ringfleet.client.v1.OngoingCalls.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	69,  // 106: ringfleet.client.v1.OngoingCalls.calls:type_name -> ringfleet.client.v1.OngoingCall
-	6,   // 107: ringfleet.client.v1.OngoingCall.side:type_name -> ringfleet.client.v1.Side
-	73,  // 108: ringfleet.client.v1.OngoingCall.roster:type_name -> ringfleet.client.v1.Roster
-	4,   // 109: ringfleet.client.v1.Ice.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	72,  // 110: ringfleet.client.v1.Ice.servers:type_name -> ringfleet.client.v1.IceServer
-	74,  // 111: ringfleet.client.v1.Roster.members:type_name -> ringfleet.client.v1.CallMember
-	9,   // 112: ringfleet.client.v1.CallMember.state:type_name -> ringfleet.client.v1.MemberState
-	10,  // 113: ringfleet.client.v1.CallMember.microphone:type_name -> ringfleet.client.v1.Microphone
-	11,  // 114: ringfleet.client.v1.CallMember.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
-	32,  // 115: ringfleet.client.v1.Add.timers:type_name -> ringfleet.client.v1.Timers
-	4,   // 116: ringfleet.client.v1.AddState.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	52,  // 117: ringfleet.client.v1.AddState.local:type_name -> ringfleet.client.v1.LocalView
-	10,  // 118: ringfleet.client.v1.Quality.microphone:type_name -> ringfleet.client.v1.Microphone
-	11,  // 119: ringfleet.client.v1.Quality.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
-	120, // [120:120] is the sub-list for method output_type
-	120, // [120:120] is the sub-list for method input_type
-	120, // [120:120] is the sub-list for extension type_name
-	120, // [120:120] is the sub-list for extension extendee
-	0,   // [0:120] is the sub-list for field type_name
+	35,  // 1: ringfleet.client.v1.ClientFrame.send:type_name -> ringfleet.client.v1.Send
+	37,  // 2: ringfleet.client.v1.ClientFrame.cancel:type_name -> ringfleet.client.v1.Cancel
+	38,  // 3: ringfleet.client.v1.ClientFrame.accept:type_name -> ringfleet.client.v1.Accept
+	39,  // 4: ringfleet.client.v1.ClientFrame.refuse:type_name -> ringfleet.client.v1.Refuse
+	40,  // 5: ringfleet.client.v1.ClientFrame.query:type_name -> ringfleet.client.v1.Query
+	41,  // 6: ringfleet.client.v1.ClientFrame.word:type_name -> ringfleet.client.v1.Word
+	48,  // 7: ringfleet.client.v1.ClientFrame.logout:type_name -> ringfleet.client.v1.Logout
+	49,  // 8: ringfleet.client.v1.ClientFrame.ping:type_name -> ringfleet.client.v1.Ping
+	21,  // 9: ringfleet.client.v1.ClientFrame.renew:type_name -> ringfleet.client.v1.Renew
+	23,  // 10: ringfleet.client.v1.ClientFrame.query_presence:type_name -> ringfleet.client.v1.QueryPresence
+	17,  // 11: ringfleet.client.v1.ClientFrame.busy:type_name -> ringfleet.client.v1.Busy
+	26,  // 12: ringfleet.client.v1.ClientFrame.query_missed:type_name -> ringfleet.client.v1.QueryMissed
+	18,  // 13: ringfleet.client.v1.ClientFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturb
+	57,  // 14: ringfleet.client.v1.ClientFrame.leg:type_name -> ringfleet.client.v1.Leg
+	61,  // 15: ringfleet.client.v1.ClientFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
+	62,  // 16: ringfleet.client.v1.ClientFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
+	63,  // 17: ringfleet.client.v1.ClientFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
+	66,  // 18: ringfleet.client.v1.ClientFrame.register_push:type_name -> ringfleet.client.v1.RegisterPush
+	67,  // 19: ringfleet.client.v1.ClientFrame.unregister_push:type_name -> ringfleet.client.v1.UnregisterPush
+	29,  // 20: ringfleet.client.v1.ClientFrame.query_history:type_name -> ringfleet.client.v1.QueryHistory
+	69,  // 21: ringfleet.client.v1.ClientFrame.query_calls:type_name -> ringfleet.client.v1.QueryCalls
+	72,  // 22: ringfleet.client.v1.ClientFrame.query_ice:type_name -> ringfleet.client.v1.QueryIce
+	77,  // 23: ringfleet.client.v1.ClientFrame.add:type_name -> ringfleet.client.v1.Add
+	16,  // 24: ringfleet.client.v1.ClientFrame.hurry:type_name -> ringfleet.client.v1.Hurry
+	20,  // 25: ringfleet.client.v1.ServerFrame.welcome:type_name -> ringfleet.client.v1.Welcome
+	51,  // 26: ringfleet.client.v1.ServerFrame.answer:type_name -> ringfleet.client.v1.Answer
+	54,  // 27: ringfleet.client.v1.ServerFrame.local:type_name -> ringfleet.client.v1.LocalView
+	55,  // 28: ringfleet.client.v1.ServerFrame.remote:type_name -> ringfleet.client.v1.RemoteView
+	56,  // 29: ringfleet.client.v1.ServerFrame.ending:type_name -> ringfleet.client.v1.Ending
+	50,  // 30: ringfleet.client.v1.ServerFrame.pong:type_name -> ringfleet.client.v1.Pong
+	33,  // 31: ringfleet.client.v1.ServerFrame.retell:type_name -> ringfleet.client.v1.Retell
+	22,  // 32: ringfleet.client.v1.ServerFrame.token:type_name -> ringfleet.client.v1.TokenState
+	24,  // 33: ringfleet.client.v1.ServerFrame.presence:type_name -> ringfleet.client.v1.Presence
+	32,  // 34: ringfleet.client.v1.ServerFrame.heartbeat:type_name -> ringfleet.client.v1.Heartbeat
+	27,  // 35: ringfleet.client.v1.ServerFrame.missed:type_name -> ringfleet.client.v1.Missed
+	19,  // 36: ringfleet.client.v1.ServerFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturbState
+	59,  // 37: ringfleet.client.v1.ServerFrame.leg:type_name -> ringfleet.client.v1.LegView
+	61,  // 38: ringfleet.client.v1.ServerFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
+	62,  // 39: ringfleet.client.v1.ServerFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
+	63,  // 40: ringfleet.client.v1.ServerFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
+	64,  // 41: ringfleet.client.v1.ServerFrame.message_error:type_name -> ringfleet.client.v1.MessageError
+	68,  // 42: ringfleet.client.v1.ServerFrame.push_answer:type_name -> ringfleet.client.v1.PushAnswer
+	30,  // 43: ringfleet.client.v1.ServerFrame.history:type_name -> ringfleet.client.v1.History
+	70,  // 44: ringfleet.client.v1.ServerFrame.ongoing_calls:type_name -> ringfleet.client.v1.OngoingCalls
+	73,  // 45: ringfleet.client.v1.ServerFrame.ice:type_name -> ringfleet.client.v1.Ice
+	78,  // 46: ringfleet.client.v1.ServerFrame.add_state:type_name -> ringfleet.client.v1.AddState
+	15,  // 47: ringfleet.client.v1.ServerFrame.queued:type_name -> ringfleet.client.v1.Queued
+	41,  // 48: ringfleet.client.v1.Login.words:type_name -> ringfleet.client.v1.Word
+	17,  // 49: ringfleet.client.v1.Login.busy:type_name -> ringfleet.client.v1.Busy
+	17,  // 50: ringfleet.client.v1.DoNotDisturb.set:type_name -> ringfleet.client.v1.Busy
+	4,   // 51: ringfleet.client.v1.DoNotDisturbState.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	34,  // 52: ringfleet.client.v1.Welcome.timers:type_name -> ringfleet.client.v1.Timers
+	65,  // 53: ringfleet.client.v1.Welcome.push_apps:type_name -> ringfleet.client.v1.PushApp
+	4,   // 54: ringfleet.client.v1.Presence.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	25,  // 55: ringfleet.client.v1.Presence.activities:type_name -> ringfleet.client.v1.UserActivity
+	4,   // 56: ringfleet.client.v1.Missed.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	28,  // 57: ringfleet.client.v1.Missed.calls:type_name -> ringfleet.client.v1.MissedCall
+	5,   // 58: ringfleet.client.v1.MissedCall.reason:type_name -> ringfleet.client.v1.Reason
+	76,  // 59: ringfleet.client.v1.MissedCall.members:type_name -> ringfleet.client.v1.CallMember
+	4,   // 60: ringfleet.client.v1.History.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	31,  // 61: ringfleet.client.v1.History.calls:type_name -> ringfleet.client.v1.PastCall
+	6,   // 62: ringfleet.client.v1.PastCall.side:type_name -> ringfleet.client.v1.Side
+	5,   // 63: ringfleet.client.v1.PastCall.reason:type_name -> ringfleet.client.v1.Reason
+	76,  // 64: ringfleet.client.v1.PastCall.members:type_name -> ringfleet.client.v1.CallMember
+	6,   // 65: ringfleet.client.v1.Retell.side:type_name -> ringfleet.client.v1.Side
+	34,  // 66: ringfleet.client.v1.Send.timers:type_name -> ringfleet.client.v1.Timers
+	36,  // 67: ringfleet.client.v1.Send.resumed:type_name -> ringfleet.client.v1.Resumed
+	0,   // 68: ringfleet.client.v1.Resumed.state:type_name -> ringfleet.client.v1.LocalInvitationState
+	43,  // 69: ringfleet.client.v1.Word.seen:type_name -> ringfleet.client.v1.Seen
+	45,  // 70: ringfleet.client.v1.Word.confirmed:type_name -> ringfleet.client.v1.Confirmed
+	46,  // 71: ringfleet.client.v1.Word.local_done:type_name -> ringfleet.client.v1.LocalDone
+	47,  // 72: ringfleet.client.v1.Word.remote_done:type_name -> ringfleet.client.v1.RemoteDone
+	42,  // 73: ringfleet.client.v1.Word.sent:type_name -> ringfleet.client.v1.Sent
+	44,  // 74: ringfleet.client.v1.Seen.accepting:type_name -> ringfleet.client.v1.Accepting
+	0,   // 75: ringfleet.client.v1.LocalDone.state:type_name -> ringfleet.client.v1.LocalInvitationState
+	1,   // 76: ringfleet.client.v1.RemoteDone.state:type_name -> ringfleet.client.v1.RemoteInvitationState
+	4,   // 77: ringfleet.client.v1.Answer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	54,  // 78: ringfleet.client.v1.Answer.local:type_name -> ringfleet.client.v1.LocalView
+	55,  // 79: ringfleet.client.v1.Answer.remote:type_name -> ringfleet.client.v1.RemoteView
+	52,  // 80: ringfleet.client.v1.Answer.address:type_name -> ringfleet.client.v1.Address
+	53,  // 81: ringfleet.client.v1.Address.callees:type_name -> ringfleet.client.v1.AddressCallee
+	0,   // 82: ringfleet.client.v1.LocalView.state:type_name -> ringfleet.client.v1.LocalInvitationState
+	2,   // 83: ringfleet.client.v1.LocalView.code:type_name -> ringfleet.client.v1.LocalInvitationError
+	5,   // 84: ringfleet.client.v1.LocalView.reason:type_name -> ringfleet.client.v1.Reason
+	1,   // 85: ringfleet.client.v1.RemoteView.state:type_name -> ringfleet.client.v1.RemoteInvitationState
+	3,   // 86: ringfleet.client.v1.RemoteView.code:type_name -> ringfleet.client.v1.RemoteInvitationError
+	5,   // 87: ringfleet.client.v1.RemoteView.reason:type_name -> ringfleet.client.v1.Reason
+	75,  // 88: ringfleet.client.v1.RemoteView.roster:type_name -> ringfleet.client.v1.Roster
+	6,   // 89: ringfleet.client.v1.Leg.side:type_name -> ringfleet.client.v1.Side
+	58,  // 90: ringfleet.client.v1.Leg.end:type_name -> ringfleet.client.v1.CallEnd
+	8,   // 91: ringfleet.client.v1.Leg.media:type_name -> ringfleet.client.v1.Media
+	79,  // 92: ringfleet.client.v1.Leg.group:type_name -> ringfleet.client.v1.LegGroup
+	10,  // 93: ringfleet.client.v1.Leg.microphone:type_name -> ringfleet.client.v1.Microphone
+	81,  // 94: ringfleet.client.v1.Leg.quality:type_name -> ringfleet.client.v1.Quality
+	11,  // 95: ringfleet.client.v1.Leg.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
+	7,   // 96: ringfleet.client.v1.CallEnd.reason:type_name -> ringfleet.client.v1.CallEndReason
+	6,   // 97: ringfleet.client.v1.CallEnd.by:type_name -> ringfleet.client.v1.Side
+	60,  // 98: ringfleet.client.v1.LegView.peers:type_name -> ringfleet.client.v1.PeerLeg
+	58,  // 99: ringfleet.client.v1.LegView.end:type_name -> ringfleet.client.v1.CallEnd
+	71,  // 100: ringfleet.client.v1.LegView.joined:type_name -> ringfleet.client.v1.OngoingCall
+	75,  // 101: ringfleet.client.v1.LegView.roster:type_name -> ringfleet.client.v1.Roster
+	80,  // 102: ringfleet.client.v1.LegView.room:type_name -> ringfleet.client.v1.Room
+	10,  // 103: ringfleet.client.v1.PeerLeg.microphone:type_name -> ringfleet.client.v1.Microphone
+	11,  // 104: ringfleet.client.v1.PeerLeg.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
+	4,   // 105: ringfleet.client.v1.MessageError.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	4,   // 106: ringfleet.client.v1.PushAnswer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	4,   // 107: ringfleet.client.v1.OngoingCalls.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	71,  // 108: ringfleet.client.v1.OngoingCalls.calls:type_name -> ringfleet.client.v1.OngoingCall
+	6,   // 109: ringfleet.client.v1.OngoingCall.side:type_name -> ringfleet.client.v1.Side
+	75,  // 110: ringfleet.client.v1.OngoingCall.roster:type_name -> ringfleet.client.v1.Roster
+	4,   // 111: ringfleet.client.v1.Ice.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	74,  // 112: ringfleet.client.v1.Ice.servers:type_name -> ringfleet.client.v1.IceServer
+	76,  // 113: ringfleet.client.v1.Roster.members:type_name -> ringfleet.client.v1.CallMember
+	9,   // 114: ringfleet.client.v1.CallMember.state:type_name -> ringfleet.client.v1.MemberState
+	10,  // 115: ringfleet.client.v1.CallMember.microphone:type_name -> ringfleet.client.v1.Microphone
+	11,  // 116: ringfleet.client.v1.CallMember.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
+	34,  // 117: ringfleet.client.v1.Add.timers:type_name -> ringfleet.client.v1.Timers
+	4,   // 118: ringfleet.client.v1.AddState.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	54,  // 119: ringfleet.client.v1.AddState.local:type_name -> ringfleet.client.v1.LocalView
+	10,  // 120: ringfleet.client.v1.Quality.microphone:type_name -> ringfleet.client.v1.Microphone
+	11,  // 121: ringfleet.client.v1.Quality.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
+	122, // [122:122] is the sub-list for method output_type
+	122, // [122:122] is the sub-list for method input_type
+	122, // [122:122] is the sub-list for extension type_name
+	122, // [122:122] is the sub-list for extension extendee
+	0,   // [0:122] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_client_v1_client_proto_init() }
@@ -8552,6 +8697,7 @@ func file_ringfleet_client_v1_client_proto_init() {
 		(*ClientFrame_QueryCalls)(nil),
 		(*ClientFrame_QueryIce)(nil),
 		(*ClientFrame_Add)(nil),
+		(*ClientFrame_Hurry)(nil),
 	}
 	file_ringfleet_client_v1_client_proto_msgTypes[1].OneofWrappers = []any{
 		(*ServerFrame_Welcome)(nil),
@@ -8576,8 +8722,9 @@ func file_ringfleet_client_v1_client_proto_init() {
 		(*ServerFrame_OngoingCalls)(nil),
 		(*ServerFrame_Ice)(nil),
 		(*ServerFrame_AddState)(nil),
+		(*ServerFrame_Queued)(nil),
 	}
-	file_ringfleet_client_v1_client_proto_msgTypes[27].OneofWrappers = []any{
+	file_ringfleet_client_v1_client_proto_msgTypes[29].OneofWrappers = []any{
 		(*Word_Seen)(nil),
 		(*Word_Confirmed)(nil),
 		(*Word_LocalDone)(nil),
@@ -8590,7 +8737,7 @@ func file_ringfleet_client_v1_client_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringfleet_client_v1_client_proto_rawDesc), len(file_ringfleet_client_v1_client_proto_rawDesc)),
 			NumEnums:      12,
-			NumMessages:   68,
+			NumMessages:   70,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -819,7 +819,11 @@ type Mark struct {
 	// At most 512 users whose homes must register with the sender before the echo. An echo repeats them.
 	Wanted []string `protobuf:"bytes,6,rep,name=wanted,proto3" json:"wanted,omitempty"`
 	// The longest time for which the sender's messages to any member wait in queues.
-	LagUs         int64 `protobuf:"varint,7,opt,name=lag_us,json=lagUs,proto3" json:"lag_us,omitempty"`
+	LagUs int64 `protobuf:"varint,7,opt,name=lag_us,json=lagUs,proto3" json:"lag_us,omitempty"`
+	// Set while logins of idle devices wait in the sender's queue. The receiver then names called users in its marks.
+	QueuesLogins bool `protobuf:"varint,8,opt,name=queues_logins,json=queuesLogins,proto3" json:"queues_logins,omitempty"`
+	// At most 512 users who are being called. Their logins go before those of idle devices.
+	Called        []string `protobuf:"bytes,9,rep,name=called,proto3" json:"called,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -901,6 +905,20 @@ func (x *Mark) GetLagUs() int64 {
 		return x.LagUs
 	}
 	return 0
+}
+
+func (x *Mark) GetQueuesLogins() bool {
+	if x != nil {
+		return x.QueuesLogins
+	}
+	return false
+}
+
+func (x *Mark) GetCalled() []string {
+	if x != nil {
+		return x.Called
+	}
+	return nil
 }
 
 // Lease asks a node to vouch for what its homes have stated under a term, or is the answer.
@@ -10186,7 +10204,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x05shard\x18\x04 \x01(\rR\x05shard\x12\x12\n" +
 	"\x04node\x18\x06 \x01(\tR\x04node\x12\x18\n" +
 	"\apayload\x18\a \x01(\fR\apayload\x12\x15\n" +
-	"\x06age_us\x18\b \x01(\x04R\x05ageUsJ\x04\b\x05\x10\x06R\x03key\"\xd0\x01\n" +
+	"\x06age_us\x18\b \x01(\x04R\x05ageUsJ\x04\b\x05\x10\x06R\x03key\"\x8d\x02\n" +
 	"\x04Mark\x12-\n" +
 	"\x04from\x18\x01 \x01(\v2\x19.ringfleet.peer.v1.MemberR\x04from\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x12\n" +
@@ -10194,7 +10212,9 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\tplacement\x18\x04 \x01(\x06R\tplacement\x12 \n" +
 	"\vregistering\x18\x05 \x01(\bR\vregistering\x12\x16\n" +
 	"\x06wanted\x18\x06 \x03(\tR\x06wanted\x12\x15\n" +
-	"\x06lag_us\x18\a \x01(\x03R\x05lagUs\"\xee\x01\n" +
+	"\x06lag_us\x18\a \x01(\x03R\x05lagUs\x12#\n" +
+	"\rqueues_logins\x18\b \x01(\bR\fqueuesLogins\x12\x16\n" +
+	"\x06called\x18\t \x03(\tR\x06called\"\xee\x01\n" +
 	"\x05Lease\x12-\n" +
 	"\x04from\x18\x01 \x01(\v2\x19.ringfleet.peer.v1.MemberR\x04from\x12\x16\n" +
 	"\x06grants\x18\x02 \x01(\bR\x06grants\x12\x19\n" +

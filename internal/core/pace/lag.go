@@ -98,6 +98,22 @@ func (p *Pacer) Lag() time.Duration {
 	return p.clusterLag(p.config.Now(), tickEvery)
 }
 
+// CommonLag is like [Pacer.Lag], but returns the lag that this node's messages to most other members reach. So one sick
+// member does not slow down work that is spread over all members.
+func (p *Pacer) CommonLag() time.Duration {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	now := p.config.Now()
+	p.clusterLag(now, tickEvery) // for its marks
+	others := p.lanes[1:]
+	lags := make([]time.Duration, len(others))
+	for i, l := range others {
+		lags[i] = l.lag(now)
+	}
+	slices.Sort(lags)
+	return nthLongest(lags, len(others)/2+1)
+}
+
 // RecentLag is like [Pacer.Lag], but includes the lag of the last seconds, and sends fewer marks.
 //
 // It includes a stuck member only if that member is in path, so that one sick node does not hold up all other nodes. If

@@ -61,6 +61,9 @@ type lane struct {
 	// if this node does not wait for them.
 	awaitedFrom uint64
 	wanted      []invitation.User // for the next mark
+
+	queuesUntil Time              // until when the member counts as having a queue of logins
+	called      []invitation.User // for the next mark
 }
 
 // position is the state of a lane when a mark was made.

@@ -13,8 +13,8 @@ import (
 // Time is a point on the node's clock.
 type Time = mono.Time
 
-// Config connects a [Pacer] to its node. All fields are required. No function may block or call the pacer before it
-// returns.
+// Config connects a [Pacer] to its node. All fields but Logins are required. No function may block or call the pacer
+// before it returns.
 type Config struct {
 	Self facts.Member
 	Now  func() Time
@@ -30,6 +30,8 @@ type Config struct {
 	After func(d time.Duration, f func())
 	// Wake makes the home of a device do everything that is due, if that home still exists.
 	Wake func(facts.Device)
+	// Logins is the node's queue of logins, or nil.
+	Logins Logins
 }
 
 // Mark asks a member for an echo, or is that echo.
@@ -45,6 +47,10 @@ type Mark struct {
 	Wanted []invitation.User
 	// Lag is the longest time for which the sender's messages to any member wait in queues.
 	Lag time.Duration
+	// QueuesLogins is set while [Logins.LoginsWait] is true on the sender.
+	QueuesLogins bool
+	// Called are at most [MaxWanted] users who are being called; see [Pacer.Called].
+	Called []invitation.User
 }
 
 // tickEvery is the interval of the timer that runs while the pacer waits for a member.
@@ -52,9 +58,10 @@ const tickEvery = 100 * time.Millisecond
 
 // Pacer has the lanes of a node. Create it with [New].
 type Pacer struct {
-	config   Config
-	self     *lane
-	byMember atomic.Pointer[map[facts.Member]*lane] // replaced and never changed
+	config      Config
+	self        *lane
+	byMember    atomic.Pointer[map[facts.Member]*lane] // replaced and never changed
+	queuesUntil atomic.Int64                           // the latest lane.queuesUntil, a Time
 
 	mu       sync.Mutex // guards the fields below, and the lanes
 	lanes    []*lane    // self is the first
@@ -128,7 +135,7 @@ func (p *Pacer) mark(l *lane) {
 		p.mu.Lock()
 		m := &Mark{Number: number, Placement: p.listed, Registering: !l.waiting[Registration].empty(), Wanted: l.wanted}
 		m.Lag = p.ownLag(p.config.Now())
-		l.wanted = nil
+		m.Called, l.wanted, l.called = l.called, nil, nil
 		p.mu.Unlock()
 		p.send(l, m)
 	})
@@ -140,6 +147,7 @@ func (p *Pacer) send(l *lane, m *Mark) {
 	if l == p.self {
 		p.Receive(m)
 	} else {
+		m.QueuesLogins = p.config.Logins != nil && p.config.Logins.LoginsWait()
 		p.config.Send(l.member, m)
 	}
 }
@@ -161,6 +169,7 @@ func (p *Pacer) answer(l *lane, m *Mark) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.noteReport(l, m)
+	p.noteLogins(l, m)
 	if m.Registering {
 		p.noteRegistering(l, m)
 	}
@@ -182,6 +191,7 @@ func (p *Pacer) receiveEcho(l *lane, m *Mark) {
 	}
 	l.closeMark(p.config.Now(), m.Number)
 	p.noteReport(l, m)
+	p.noteLogins(l, m)
 	p.noteRegistered(l, m)
 	p.giveTurns(l)
 }

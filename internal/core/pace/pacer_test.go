@@ -29,6 +29,7 @@ type node struct {
 	delay  time.Duration // of marks to this node
 	deaf   bool          // marks to this node are lost
 	woken  []invitation.User
+	logins fakeLogins
 }
 
 const placement = 1
@@ -38,7 +39,7 @@ func newWorld(size int) *world {
 	for i := range size {
 		n := &node{member: facts.NewMember(fmt.Sprint("n", i), uint64(i))}
 		n.Pacer = New(Config{
-			Self: n.member, Now: func() Time { return w.now }, After: w.after,
+			Self: n.member, Now: func() Time { return w.now }, After: w.after, Logins: &n.logins,
 			Enqueue: func(f func()) { w.after(0, f) },
 			Wake:    func(d facts.Device) { n.woken = append(n.woken, d.User) },
 			ReadAt: func(m facts.Member) Time {

@@ -80,7 +80,8 @@ func (t *tunnel) Send(ctx context.Context, frame []byte) error {
 // isKeepAlive reports whether the SDK itself notices the loss of a frame. A Check after each of these frames would
 // nearly double the traffic of an idle device.
 func isKeepAlive(frame []byte) bool {
-	return bytes.HasPrefix(frame, []byte(`{"heartbeat"`)) || bytes.HasPrefix(frame, []byte(`{"pong"`))
+	return bytes.HasPrefix(frame, []byte(`{"heartbeat"`)) || bytes.HasPrefix(frame, []byte(`{"pong"`)) ||
+		bytes.HasPrefix(frame, []byte(`{"queued"`))
 }
 
 // Close implements [gateway.Transport].

@@ -204,6 +204,9 @@ var samples = map[string]sample{
 
 	"mark":     {peerwire.KindMark, &pace.Mark{From: facts.NewMember("node-1", 7), Number: 1}},
 	"mark_lag": {peerwire.KindMark, &pace.Mark{From: facts.NewMember("node-1", 7), Number: 2, Lag: time.Second}},
+	"mark_called": {peerwire.KindMark, &pace.Mark{
+		From: facts.NewMember("node-1", 7), Number: 3, QueuesLogins: true, Called: []invitation.User{"bob"},
+	}},
 	"mark_echo": {peerwire.KindMark, &pace.Mark{
 		From: facts.NewMember("node-2", 1<<62), Number: 9, Echo: true, Placement: 1 << 63, Registering: true,
 		Wanted: []invitation.User{"alice", "bob"},

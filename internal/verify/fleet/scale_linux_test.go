@@ -141,7 +141,7 @@ func TestLoginOverload(t *testing.T) {
 		if flood.Lasts(250 * time.Millisecond); time.Since(began) > 5*time.Minute {
 			t.Fatalf("the users do not get in:\n%s", flood.Log().String())
 		}
-		waiting = max(waiting, total(t, b.Fleet, "ringfleet_gateway_logins_waiting"))
+		waiting = max(waiting, total(t, b.Fleet, `ringfleet_gateway_logins_waiting{place="untold"}`))
 	}
 	took := time.Since(began)
 	calling.Phase("after")

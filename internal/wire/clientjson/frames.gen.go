@@ -105,6 +105,10 @@ func (e *encoder) writeClientFrame(m *clientpb.ClientFrame) {
 		e.name(`"add":`)
 		e.writeAdd(v.Add)
 	}
+	if v, ok := m.GetFrame().(*clientpb.ClientFrame_Hurry); ok {
+		e.name(`"hurry":`)
+		e.writeHurry(v.Hurry)
+	}
 	e.end('}')
 }
 
@@ -184,6 +188,9 @@ func (d *decoder) readClientFrame(m *clientpb.ClientFrame) *clientpb.ClientFrame
 		case "add":
 			d.once(&seen, 0)
 			m.Frame = &clientpb.ClientFrame_Add{Add: d.readAdd(new(clientpb.Add))}
+		case "hurry":
+			d.once(&seen, 0)
+			m.Frame = &clientpb.ClientFrame_Hurry{Hurry: d.readHurry(new(clientpb.Hurry))}
 		default:
 			d.fail()
 		}
@@ -281,6 +288,10 @@ func (e *encoder) writeServerFrame(m *clientpb.ServerFrame) {
 		e.name(`"addState":`)
 		e.writeAddState(v.AddState)
 	}
+	if v, ok := m.GetFrame().(*clientpb.ServerFrame_Queued); ok {
+		e.name(`"queued":`)
+		e.writeQueued(v.Queued)
+	}
 	e.end('}')
 }
 
@@ -354,6 +365,9 @@ func (d *decoder) readServerFrame(m *clientpb.ServerFrame) *clientpb.ServerFrame
 		case "addState", "add_state":
 			d.once(&seen, 0)
 			m.Frame = &clientpb.ServerFrame_AddState{AddState: d.readAddState(new(clientpb.AddState))}
+		case "queued":
+			d.once(&seen, 0)
+			m.Frame = &clientpb.ServerFrame_Queued{Queued: d.readQueued(new(clientpb.Queued))}
 		default:
 			d.fail()
 		}
@@ -431,6 +445,18 @@ func (e *encoder) writeLogin(m *clientpb.Login) {
 		e.name(`"obeysRelayOnly":`)
 		e.bool(v)
 	}
+	if v := m.GetWaits(); v {
+		e.name(`"waits":`)
+		e.bool(v)
+	}
+	if v := m.GetInCall(); v {
+		e.name(`"inCall":`)
+		e.bool(v)
+	}
+	if v := m.GetActive(); v {
+		e.name(`"active":`)
+		e.bool(v)
+	}
 	e.end('}')
 }
 
@@ -488,6 +514,45 @@ func (d *decoder) readLogin(m *clientpb.Login) *clientpb.Login {
 		case "obeysRelayOnly", "obeys_relay_only":
 			d.once(&seen, 15)
 			m.ObeysRelayOnly = d.bool()
+		case "waits":
+			d.once(&seen, 16)
+			m.Waits = d.bool()
+		case "inCall", "in_call":
+			d.once(&seen, 17)
+			m.InCall = d.bool()
+		case "active":
+			d.once(&seen, 18)
+			m.Active = d.bool()
+		default:
+			d.fail()
+		}
+	}
+	return m
+}
+
+func (e *encoder) writeQueued(m *clientpb.Queued) {
+	e.begin('{')
+	e.end('}')
+}
+
+func (d *decoder) readQueued(m *clientpb.Queued) *clientpb.Queued {
+	for d.begin('{'); d.more('}'); {
+		switch string(d.name()) {
+		default:
+			d.fail()
+		}
+	}
+	return m
+}
+
+func (e *encoder) writeHurry(m *clientpb.Hurry) {
+	e.begin('{')
+	e.end('}')
+}
+
+func (d *decoder) readHurry(m *clientpb.Hurry) *clientpb.Hurry {
+	for d.begin('{'); d.more('}'); {
+		switch string(d.name()) {
 		default:
 			d.fail()
 		}

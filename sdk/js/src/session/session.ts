@@ -196,6 +196,10 @@ export function newSession(host: SessionHost) {
   let resumable = false;
   /** The wall clock has jumped, and the probe that distinguishes sleep from a clock change is still unanswered. */
   let maybeSlept = false;
+  /** The node has said that the Login of this connection waits in its queue. */
+  let queued = false;
+  /** The node of this connection knows that the client is active. */
+  let hurried = false;
   /** The milliseconds of possible sleep that the extensions have not been told of. */
   let slept = 0;
   const extensions: Extension[] = [];
@@ -295,7 +299,7 @@ export function newSession(host: SessionHost) {
     socket = welcome = undefined;
     opening = [];
     attemptUntil = openAnotherAt = renewAt = 0;
-    maybeSlept = false;
+    maybeSlept = queued = false;
     liveness.closed();
     if (renewal) renewal({}); // the next Login brings the new token
     renewal = undefined;
@@ -364,6 +368,7 @@ export function newSession(host: SessionHost) {
         });
         const frame = loginFrame(token);
         announcedGroups = !!frame.groups;
+        hurried = !!frame.active;
         sendNow({ login: frame }, { login: { ...frame, token } });
       });
       s.onmessage = ifCurrent((event: { data: string }) => {
@@ -410,7 +415,9 @@ export function newSession(host: SessionHost) {
     const setting = busy.forLogin();
     const frame = { minVersion: 1, maxVersion: 1, user: user() || undefined, device: host.device, heartbeat: true };
     const extras = { ...host.profile, ...(host.groups?.() && { groups: true }), ...(setting && { busy: setting }) };
-    const first = { ...frame, ...extras, obeysRelayOnly: true };
+    const inCall = extensions.some((e) => e.deadlines?.().length);
+    const place = { waits: true, ...(inCall && { inCall }), ...(active() && { active: true }) };
+    const first = { ...frame, ...extras, ...place, obeysRelayOnly: true };
     if (!lastWelcome || !resumable) return first;
     const room = maxBytes - token.length - jsonBytes(extras) - loginBytes;
     const { stamp } = lastWelcome;
@@ -583,6 +590,13 @@ export function newSession(host: SessionHost) {
       });
   };
 
+  /** Asks for a better place in the node's queue if the client has become active since its Login. */
+  const hurryInQueue = () => {
+    if (!queued || welcome || hurried || !active()) return;
+    hurried = true;
+    sendNow({ hurry: {} });
+  };
+
   const receive = (frame: ServerFrame) => {
     const { ending, token } = frame;
     const answer =
@@ -601,7 +615,11 @@ export function newSession(host: SessionHost) {
     if (!ending) liveness.heard(frame); // an Ending may have waited in a buffer, so it is no sign of life
     if (turnedAway) events.emit("turnedAway", turnedAway);
     if (frame.welcome) receiveWelcome(frame.welcome);
-    else if (ending) {
+    else if (frame.queued && !welcome) {
+      queued = true;
+      attemptUntil = wakeAt(now() + Time.Attempt);
+      hurryInQueue();
+    } else if (ending) {
       const { code = 0, message = "", retryAfterMs, cause } = ending;
       connectionLost(code, new RingfleetError(endName(code), message, retryAfterMs, cause));
     } else if (token) {
@@ -656,6 +674,7 @@ export function newSession(host: SessionHost) {
     // Only a Login can tell the node that the app has got a screen for groups.
     if (welcome && !logout && host.groups?.() && !announcedGroups) replaceConnection();
     if (isDue(attemptUntil)) connectionLost(0, timeout());
+    hurryInQueue();
     if (isDue(openAnotherAt)) {
       openAnotherAt = 0;
       openAnother!();

@@ -389,6 +389,7 @@ export interface ServerFrame {
   token?: TokenState;
   presence?: Presence;
   heartbeat?: object;
+  queued?: object;
   missed?: MissedAnswer;
   history?: HistoryAnswer;
   ongoingCalls?: OngoingAnswer;
@@ -419,12 +420,16 @@ export interface Login {
   heartbeat: boolean;
   groups?: boolean;
   obeysRelayOnly: boolean;
+  waits?: boolean;
+  inCall?: boolean;
+  active?: boolean;
   busy?: BusyFrame;
 }
 
 /** A frame from the device. Exactly one field is set. */
 export interface ClientFrame extends Partial<Record<RequestKind, Request>> {
   login?: Login;
+  hurry?: object;
   word?: Report;
   logout?: object;
   ping?: { number: number };

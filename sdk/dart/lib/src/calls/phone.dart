@@ -226,6 +226,7 @@ final class Phone extends SessionPart {
   Frame loginFields({required bool resume, required int room}) => {
     'groups': _announcedGroups = groups,
     'obeysRelayOnly': true,
+    'inCall': _engaged.isNotEmpty,
   };
 
   @override

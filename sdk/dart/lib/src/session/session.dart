@@ -94,6 +94,12 @@ final class Session {
   /// The wall clock has jumped, and the probe that tells sleep from a change of the clock is unanswered.
   var _maybeSlept = false;
 
+  /// The node has said that the Login of this connection waits in its queue.
+  var _isQueued = false;
+
+  /// The node of this connection knows that the client is active.
+  var _hasHurried = false;
+
   /// The last Welcome of this session, or the defaults.
   Welcome get limits => _lastWelcome ?? Welcome.defaults;
 
@@ -222,6 +228,7 @@ final class Session {
   void tick() {
     checkSleep();
     if (welcome != null && _logout == null && parts.any((part) => part.needsNewLogin)) _replaceConnection();
+    _hurryInQueue();
     liveness.check();
     _each((part) => part.tick());
     if (!_inBackground || !isOpen || status == ConnectionStatus.suspended) return;
@@ -258,7 +265,7 @@ final class Session {
       onText: (text) => _receive(Json.parse(text)),
       onLost: _lost,
     );
-    _attemptTimer = scheduler.after(_attemptMs, () => _lost(timedOut, null));
+    _awaitWelcome();
     Future.microtask(tokens.next).then(
       (value) {
         credential = value;
@@ -268,6 +275,18 @@ final class Session {
         if (_dialer == dialer) _lost(RingfleetException(ErrorCode.token, 'no token: $error'), null);
       },
     );
+  }
+
+  void _awaitWelcome() {
+    _attemptTimer?.cancel();
+    _attemptTimer = scheduler.after(_attemptMs, () => _lost(timedOut, null));
+  }
+
+  /// Asks for a better place in the node's queue if the client has become active since its Login.
+  void _hurryInQueue() {
+    if (!_isQueued || welcome != null || _hasHurried || !_isActive()) return;
+    _hasHurried = true;
+    _dialer?.send(encodeFrame({'hurry': <String, Object?>{}}));
   }
 
   void _sendLogin(String token) {
@@ -281,6 +300,8 @@ final class Session {
       'device': device,
       'token': token,
       'heartbeat': true,
+      'waits': true,
+      'active': _hasHurried = _isActive(),
       ...profile,
       if (resume) ...{'resume': true, 'stamp': limits.stamp, 'missedWelcomes': _missedWelcomes++},
     };
@@ -306,6 +327,11 @@ final class Session {
     if (liveness.heard(frame) && _maybeSlept) {
       _maybeSlept = false;
       _each((part) => part.stayedConnected());
+    }
+    if (frame.object('queued') != null && welcome == null) {
+      _isQueued = true;
+      _awaitWelcome();
+      return _hurryInQueue();
     }
     if (frame.object('welcome') case final json?) return _welcomed(Welcome(json));
     _each((part) => part.receive(frame));
@@ -399,7 +425,7 @@ final class Session {
     if (welcome == null && (_dialer?.isOpen ?? false)) _backoff.abandonedLogin(scheduler.now);
     _dialer?.close();
     _dialer = welcome = null;
-    _maybeSlept = false;
+    _maybeSlept = _isQueued = false;
     _attemptTimer?.cancel();
     _retryTimer?.cancel();
     liveness.closed();

@@ -177,6 +177,7 @@ final class Phone: SessionPart {
     func prepare(_ login: inout Login) {
         hasAnnouncedGroups = allowsGroups
         login.groups = allowsGroups.ifSet
+        login.inCall = all.contains(where: \.isEngaged).ifSet
     }
 
     func welcomed(_ welcome: Welcome) {

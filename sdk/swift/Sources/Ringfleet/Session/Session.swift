@@ -47,6 +47,10 @@ final class Session {
     private var pendingLogin: (attempt: Attempt<Void>, user: String?)?
     private var logout: Logout?
     private var missedWelcomes = 0
+    /// When the node last said that the Login of this connection waits in its queue.
+    private var queuedAt: Duration?
+    /// The node of this connection knows that the client is active.
+    private var hasHurried = false
     /// The device has slept, and the probe that shows whether the connection has survived is unanswered.
     private var isInDoubt = false
     private var lastRequestID = UInt64.random(in: 1..<1 << 52)
@@ -165,8 +169,12 @@ final class Session {
 
     func tick() {
         if welcome != nil && logout == nil && parts.contains(where: \.needsNewLogin) { replaceConnection() }
-        if welcome == nil, let connection, scheduler.isDue(connection.beganAt + Self.attemptTime) {
+        if welcome == nil, let connection, scheduler.isDue((queuedAt ?? connection.beganAt) + Self.attemptTime) {
             lost(Loss(error: .timeout))
+        }
+        if welcome == nil && queuedAt != nil && !hasHurried && isActive {
+            hasHurried = true
+            connection?.send(FrameKind.hurry.encode(Empty()))
         }
         if !isLoginPaused && scheduler.isDue(retries.nextAt) { connect() }
         connection?.tick()
@@ -244,6 +252,7 @@ final class Session {
         if connection?.isOpen == true && welcome == nil { retries.abandonedLogin(at: now) }
         connection.takeValue()?.close()
         welcome = nil
+        queuedAt = nil
         isInDoubt = false
         liveness.closed()
     }
@@ -267,6 +276,8 @@ final class Session {
             login.missedWelcomes = missedWelcomes > 0 ? missedWelcomes : nil
             missedWelcomes += 1
         }
+        hasHurried = isActive
+        login.active = hasHurried.ifSet
         for part in parts { part.prepare(&login) }
         connection?.send(FrameKind.login.encode(login))
     }
@@ -283,6 +294,7 @@ final class Session {
             isInDoubt = false
             for part in parts { part.connectionSurvivedSleep() }
         }
+        if frame.queued != nil { queuedAt = now }
         if let welcome = frame.welcome { return receive(welcome) }
         for part in parts where welcome != nil { part.receive(frame) }
     }

@@ -4,7 +4,7 @@ import Foundation
 // fields.
 
 enum FrameKind: String {
-    case login, logout, renew, ping, word, busy
+    case login, hurry, logout, renew, ping, word, busy
     case send, cancel, accept, refuse, add
     case queryPresence, queryMissed, queryHistory, queryCalls, queryIce, doNotDisturb, registerPush, unregisterPush
     case leg, callMessage, peerMessage, peerReceipt
@@ -30,6 +30,7 @@ struct Login: Encodable {
     let maxVersion = 1
     let heartbeat = true
     let obeysRelayOnly = true
+    let waits = true
     var user: String?
     var device: String
     var token: String?
@@ -42,6 +43,8 @@ struct Login: Encodable {
     var moreWords: Bool?
     var groups: Bool?
     var busy: BusyFrame?
+    var inCall: Bool?
+    var active: Bool?
 }
 
 /// The frame `Word`. Exactly one field beside the id is set.

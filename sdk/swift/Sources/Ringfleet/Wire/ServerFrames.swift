@@ -4,6 +4,7 @@ import Foundation
 /// malformed.
 struct ServerFrame: Decodable {
     var welcome: Welcome?
+    var queued: Empty?
     var ending: Ending?
     var token: TokenState?
     var pong: Pong?

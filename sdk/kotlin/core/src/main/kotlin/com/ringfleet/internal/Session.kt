@@ -108,6 +108,12 @@ internal class Session(
      * checking whether it has survived.
      */
     private var sleptMs = 0L
+
+    /** The node has said that the Login of this connection waits in its queue. */
+    private var isQueued = false
+
+    /** The node of this connection knows that the client is active. */
+    private var hasHurried = false
     private var attemptUntil = NEVER
     private var logoutUntil = NEVER
     private var forgetAt = NEVER
@@ -255,9 +261,11 @@ internal class Session(
         if (primary?.run { loop.read { state != ConnectionState.DISCONNECTED } } == true) return abandon()
         liveness.opened(afterMs)
         checkSleep()
+        hasHurried = isActive
         var login = Json.of("minVersion" to 1, "maxVersion" to 1, "user" to user, "device" to device) +
             Json.of("token" to token, "heartbeat" to true, "busy" to busy.remaining(), "groups" to allowsGroups) +
-            Json.of("obeysRelayOnly" to true) + profile
+            Json.of("obeysRelayOnly" to true, "waits" to true, "active" to hasHurried) +
+            Json.of("inCall" to parts.any { it.graceMs != null }) + profile
         if (primary != null) login += Json.of("resume" to true)
         resumable?.let { last ->
             login += Json.of("resume" to true, "stamp" to last.stamp, "missedWelcomes" to missedWelcomes++)
@@ -275,6 +283,10 @@ internal class Session(
             sleptMs = 0
             invitations.records.all.forEach { it.sleptMs = 0 }
             invitations.showWaitingOffers()
+        }
+        if (frame.child("queued") != null && welcome == null) {
+            isQueued = true
+            attemptUntil = timers.wakeAfter(ATTEMPT_MS)
         }
         frame.child("welcome")?.let { return receiveWelcome(Welcome(it)) }
         frame.child("token")?.let(tokens::receive)
@@ -366,6 +378,7 @@ internal class Session(
     private fun closeConnection() {
         if (dialer.isOpen && welcome == null) backoff.gaveUpLogin()
         welcome = null
+        isQueued = false
         attemptUntil = NEVER
         liveness.closed()
         tokens.closed()
@@ -442,6 +455,14 @@ internal class Session(
         parts.forEach { it.tick() }
     }
 
+    /** Asks for a better place in the node's queue if the client has become active since its Login. */
+    private fun hurryInQueue() {
+        val mayHurry = isQueued && welcome == null && !hasHurried
+        if (!mayHurry || !isActive) return
+        hasHurried = true
+        dialer.send(Json.of("hurry" to Json.EMPTY))
+    }
+
     private fun checkLiveness() {
         if (welcome == null || liveness.check(isActive)) return
         val probed = liveness.isProbing
@@ -453,6 +474,7 @@ internal class Session(
     private fun afterStep() {
         val records = invitations.records
         if (records.live.isNotEmpty()) timers.wakeAfter(SECOND_MS) // to notice sleep
+        hurryInQueue()
         if (resumable == null) return
         // The Logout waits for the outcome of a confirmed accept, which it would otherwise lose.
         if (loggingOut != null && !logoutSent && !records.awaitsVerdict) sendLogout()

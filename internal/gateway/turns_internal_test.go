@@ -10,7 +10,7 @@ import (
 
 // busyNode has a login queue whose batches end when the test says so.
 type busyNode struct {
-	*loginQueue
+	*turnQueue
 	idle chan struct{}
 
 	mu                sync.Mutex
@@ -20,17 +20,17 @@ type busyNode struct {
 
 func newBusyNode() *busyNode {
 	n := &busyNode{idle: make(chan struct{})}
-	n.loginQueue = &loginQueue{batch: 2, left: 2, awaitQueues: func() { <-n.idle }}
+	n.turnQueue = &turnQueue{batch: 2, left: 2, awaitQueues: func() { <-n.idle }}
 	return n
 }
 
 // arrive lets connections arrive one after the other. They are numbered from 1.
-func (n *busyNode) arrive(count int, gone <-chan struct{}) {
+func (n *busyNode) arrive(count int) {
 	for range count {
 		n.arrived++
 		number := n.arrived
 		go func() {
-			ok := n.await(gone)
+			ok := n.await()
 			n.mu.Lock()
 			defer n.mu.Unlock()
 			if ok {
@@ -60,23 +60,18 @@ func TestLoginsTakeTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newBusyNode()
 		defer close(n.idle)
-		n.arrive(6, nil)
+		n.arrive(6)
 		n.want(t, []int{1, 2}, nil)
 		n.idle <- struct{}{}
 		n.want(t, []int{5, 6}, nil)
 
-		gone := make(chan struct{})
-		n.arrive(1, gone)
-		close(gone)
-		n.want(t, nil, []int{7})
-
 		time.Sleep(time.Second)
-		n.arrive(1, nil)
-		time.Sleep(maxLoginWait - time.Second)
+		n.arrive(1)
+		time.Sleep(maxUntoldWait - time.Second)
 		n.want(t, nil, []int{3, 4})
 		n.idle <- struct{}{}
-		n.arrive(2, nil)
-		n.want(t, []int{8, 9}, nil)
+		n.arrive(2)
+		n.want(t, []int{7, 8}, nil)
 	})
 }
 
@@ -84,7 +79,7 @@ func TestFullLoginQueueRejectsTheOldest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newBusyNode()
 		defer close(n.idle)
-		n.arrive(2+maxWaitingLogins+1, nil)
+		n.arrive(2 + maxUntold + 1)
 		n.want(t, []int{1, 2}, []int{3})
 	})
 }

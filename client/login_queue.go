@@ -1,0 +1,67 @@
+package client
+
+import (
+	"context"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/sys/sleep"
+	"github.com/ringfleet/ringfleet/internal/wire"
+)
+
+// This file lets a login wait in the queue of a busy node (docs/clients/protocol.md, "The queue of logins").
+
+// queuedTime is how long an attempt lasts after a Queued frame.
+const queuedTime = 10 * time.Second
+
+// claimPlace sets the fields of a login from which the node chooses its place in the queue. conn may be nil.
+func (conn *connection) claimPlace(login *wire.Login) {
+	if conn == nil {
+		return
+	}
+	c := conn.c
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if a := conn.attempt; a != nil {
+		p := c.readLazy().phone
+		a.hurried = c.active()
+		login.Waits, login.Active, login.InCall = true, a.hurried, p != nil && p.engaged > 0
+	}
+}
+
+// receiveQueued extends the attempt. conn may be nil.
+func (conn *connection) receiveQueued() {
+	if conn == nil {
+		return
+	}
+	conn.c.mu.Lock()
+	defer conn.c.unlockAndFlush()
+	if a := conn.attempt; a != nil {
+		a.queuedUntil = conn.c.now() + queuedTime
+	}
+}
+
+// awaitTurn waits for as long as the node says that the login is in its queue. The Welcome and the loss of the
+// connection cancel ctx.
+func (conn *connection) awaitTurn(ctx context.Context) {
+	for c := conn.c; ; {
+		c.mu.Lock()
+		left := conn.attempt.queuedUntil - c.now()
+		waits := left > 0 && c.conn == conn && !conn.welcomed
+		c.mu.Unlock()
+		if !waits || !sleep.For(ctx, left) {
+			return
+		}
+	}
+}
+
+// hurryInQueue asks for a better place in the queue if the client has become active since its login.
+func (c *Client) hurryInQueue() {
+	conn := c.conn
+	if conn == nil || conn.welcomed {
+		return
+	}
+	if a := conn.attempt; a != nil && a.queuedUntil != 0 && !a.hurried && c.active() {
+		a.hurried = true
+		_ = conn.socket.sendFrame(wire.ClientFrame{Hurry: true}) // the reading goroutine reports a lost connection
+	}
+}
