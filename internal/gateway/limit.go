@@ -105,8 +105,8 @@ func (a *admission) countAddressLogin(now mono.Time, from netip.Addr) (time.Dura
 }
 
 // countQueuedLogin counts a login from the queue toward the node's rate, and returns how long to wait if there are too
-// many. New tokens and the logins that cannot wait share that rate, and are rejected above it. So the queue leaves half of
-// the burst to them. In turn it always gets half of the rate, because a flood of other logins must not stop it.
+// many. New tokens and the logins that cannot wait share that rate, and are rejected above it. So the queue leaves half
+// of the burst to them. In turn it always gets half of the rate, because a flood of other logins must not stop it.
 func (a *admission) countQueuedLogin(now mono.Time) time.Duration {
 	at, halfBurst := time.Duration(now), (a.loginLimit.Burst+1)/2
 	shared := a.logins.Take(at, 1, ratelimit.Limit{PerSecond: a.loginLimit.PerSecond, Burst: halfBurst})

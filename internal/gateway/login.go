@@ -54,8 +54,8 @@ func (c *conn) beginLogin(l *wire.Login, size int) func() {
 	return func() { c.loginUntold(l) }
 }
 
-// loginUntold logs in a client that cannot be told to wait. That client gives up after 10 s, so it is rejected unless it
-// gets a turn soon. A TLS connection has had its turn before its handshake. loginUntold may block.
+// loginUntold logs in a client that cannot be told to wait. That client gives up after 10 s, so it is rejected unless
+// it gets a turn soon. A TLS connection has had its turn before its handshake. loginUntold may block.
 func (c *conn) loginUntold(l *wire.Login) {
 	c.mu.Lock()
 	hello := &c.arrival.credentials

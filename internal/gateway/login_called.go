@@ -18,8 +18,8 @@ type callees struct {
 // maxCalled bounds the called users that a node remembers.
 const maxCalled = 1 << 16
 
-// Called moves the waiting logins of a user who is being called ahead of the idle devices. It also applies to the logins
-// that are authenticated while the caller still waits for a response. It does not block.
+// Called moves the waiting logins of a user who is being called ahead of the idle devices. It also applies to the
+// logins that are authenticated while the caller still waits for a response. It does not block.
 func (g *Gateway) Called(user invitation.User) {
 	for _, c := range g.logins.callees.add(user, g.config.Timers.NoResponse) {
 		c.hurry()

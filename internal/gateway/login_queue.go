@@ -9,9 +9,9 @@ import (
 
 // loginQueues paces the logins of a node.
 //
-// A client that understands Queued frames waits twice. It waits in checks until its login is authenticated, in the order
-// of arrival, because anybody can claim anything before that. Then it waits in attaches, by its rank, until the backend
-// has time for it. checks is faster than attaches, so most logins wait where their rank counts.
+// A client that understands Queued frames waits twice. It waits in checks until its login is authenticated, in the
+// order of arrival, because anybody can claim anything before that. Then it waits in attaches, by its rank, until the
+// backend has time for it. checks is faster than attaches, so most logins wait where their rank counts.
 //
 // All other clients wait in untold for a few seconds at most, and so does each TLS handshake.
 type loginQueues struct {

@@ -11,7 +11,8 @@ import (
 )
 
 // A waitingLogin is the login of a client that understands Queued frames, on its way through [loginQueues]. It has a
-// goroutine only during a turn. The connection is read meanwhile, so the gateway notices a client that leaves or hurries.
+// goroutine only during a turn. The connection is read meanwhile, so the gateway notices a client that leaves or
+// hurries.
 type waitingLogin struct {
 	login *wire.Login
 	size  int           // of its frame, in bytes
@@ -170,8 +171,8 @@ func (c *conn) waitingLogin() *waitingLogin {
 	return w
 }
 
-// hurry moves a waiting login ahead of the idle devices. It does nothing at other times, because a Hurry frame may cross
-// the Welcome.
+// hurry moves a waiting login ahead of the idle devices. It does nothing at other times, because a Hurry frame may
+// cross the Welcome.
 func (c *conn) hurry() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

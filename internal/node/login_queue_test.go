@@ -13,8 +13,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// TestDevicesReturnThroughTheQueue: all devices of a node are cut off, and need 25 s to return. None of them tries twice.
-// A call and the devices of new calls do not wait for the idle devices, whichever node owns the callee.
+// TestDevicesReturnThroughTheQueue: all devices of a node are cut off, and need 25 s to return. None of them tries
+// twice. A call and the devices of new calls do not wait for the idle devices, whichever node owns the callee.
 func TestDevicesReturnThroughTheQueue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const idle, rate, callees = 250, 10, 6

@@ -32,8 +32,11 @@ func TestOnlyNodesWithAQueueLearnOfCalledUsers(t *testing.T) {
 	if !slices.Equal(busy.logins.called, []invitation.User{"bob", "carol", "dave"}) {
 		t.Errorf("the node with a queue has learned of %v", busy.logins.called)
 	}
-	if n := owner.find(busy.member).marked.number - marks; n != 1 || len(free.logins.called)+len(owner.logins.called) > 0 {
-		t.Errorf("%d marks were sent, and the other nodes have learned of %v and %v", n, free.logins.called, owner.logins.called)
+	if n := owner.find(busy.member).marked.number - marks; n != 1 {
+		t.Errorf("the users have needed %d marks", n)
+	}
+	if called := slices.Concat(free.logins.called, owner.logins.called); len(called) > 0 {
+		t.Errorf("the nodes without a queue have learned of %v", called)
 	}
 
 	busy.logins.waiting = false
