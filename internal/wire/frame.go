@@ -2,6 +2,7 @@ package wire
 
 import (
 	"math"
+	"slices"
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
@@ -14,6 +15,7 @@ type ClientFrame struct {
 	Up    protocol.Up
 	Ping  *uint64 // to be answered with a pong of the same number
 	Renew *string // a new token for the connection
+	Hurry bool    // the device has become active while its login waits
 
 	Request *Request
 }
@@ -27,12 +29,31 @@ type Login struct {
 	MaxVersion uint32
 	Heartbeat  bool // the device wants Heartbeat frames
 	Takes      Takes
+
+	Waits  bool // the device understands Queued frames
+	InCall bool // the device claims to have an answered call
+	Active bool // the device claims to have an unanswered request or a live invitation
 }
 
 // Takes says which optional frames a device can read.
 type Takes struct {
 	Bundles bool // [protocol.CallMessage.More]
 	ICE     bool // an [ICE] reply that it has not asked for, before a ring
+}
+
+// SubtractDelay shortens the remaining times in a login by the time that the login has waited. Otherwise a node that
+// recovers an invitation would let it ring that much longer. It replaces Words by a copy.
+func (l *Login) SubtractDelay(delay time.Duration) {
+	shorten := func(remaining *time.Duration) {
+		if *remaining != 0 { // 0 is an unknown time
+			*remaining = max(*remaining-delay, time.Millisecond)
+		}
+	}
+	shorten(&l.Busy.For)
+	l.Words = slices.Clone(l.Words)
+	for i := range l.Words {
+		shorten(&l.Words[i].Remaining)
+	}
 }
 
 // ServerFrame is one frame from a node. Either a field of Down is set, or one of the fields from Pong onward.
@@ -48,6 +69,7 @@ type ServerFrame struct {
 	Token     *TokenState
 	Reply     *Reply
 	Heartbeat bool
+	Queued    bool // the login waits in the node's queue
 }
 
 // TokenState is the remaining time of the connection's token, and also the answer to a new token.

@@ -4,7 +4,7 @@ import Foundation
 // fields.
 
 enum FrameKind: String {
-    case login, logout, renew, ping, word, busy
+    case login, hurry, logout, renew, ping, word, busy
     case send, cancel, accept, refuse, add
     case queryPresence, queryMissed, queryHistory, queryCalls, queryIce, doNotDisturb, registerPush, unregisterPush
     case leg, callMessage, peerMessage, peerReceipt
@@ -32,6 +32,7 @@ struct Login: Encodable {
     let obeysRelayOnly = true
     let takesBundles = true
     let takesIce = true
+    let waits = true
     var user: String?
     var device: String
     var token: String?
@@ -44,6 +45,8 @@ struct Login: Encodable {
     var moreWords: Bool?
     var groups: Bool?
     var busy: BusyFrame?
+    var inCall: Bool?
+    var active: Bool?
 }
 
 /// The frame `Word`. Exactly one field beside the id is set.
