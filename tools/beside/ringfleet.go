@@ -33,8 +33,8 @@ func ringfleet(name string, node program, json bool) server {
 	}
 }
 
-// ringfleetArgs returns a node's flags. They keep the default settings, except for the limits per user. The node makes
-// credentials for a TURN server, which nobody contacts.
+// ringfleetArgs returns a node's flags. They keep the default settings, except for the limits per user. For a whole call
+// the node makes credentials for a TURN server, which nobody contacts.
 func ringfleetArgs(dir string, self int, all []place, k kind) ([]string, error) {
 	at, secret := all[self], filepath.Join(dir, "turn-secret")
 	if self == 0 { // writing it again would empty the file while the first node reads it
@@ -45,7 +45,9 @@ func ringfleetArgs(dir string, self int, all []place, k kind) ([]string, error) 
 	args := []string{
 		"--client-address", at.client, "--admin-address", at.admin, "--api-address", "off", "--log-level", "error",
 		"--send-rate", "100000", "--send-burst", "100000", "--pair-rate", "0",
-		"--ice-servers", "stun:turn.example.com,turn:turn.example.com", "--turn-secret-file", secret,
+	}
+	if k.whole {
+		args = append(args, "--ice-servers", "stun:turn.example.com,turn:turn.example.com", "--turn-secret-file", secret)
 	}
 	if k.tls != nil {
 		args = append(args, "--client-tls-cert-file", certFile, "--client-tls-key-file", keyFile)
