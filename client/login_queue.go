@@ -13,8 +13,8 @@ import (
 // queuedTime is how long an attempt lasts after a Queued frame.
 const queuedTime = 10 * time.Second
 
-// claimPlace sets the fields of a login from which the node chooses its place in the queue. conn may be nil.
-func (conn *connection) claimPlace(login *wire.Login) {
+// ClaimPlace implements [wire.QueueReceiver]. conn may be nil.
+func (conn *connection) ClaimPlace(login *wire.Login) {
 	if conn == nil {
 		return
 	}
@@ -28,8 +28,8 @@ func (conn *connection) claimPlace(login *wire.Login) {
 	}
 }
 
-// receiveQueued extends the attempt. conn may be nil.
-func (conn *connection) receiveQueued() {
+// ReceiveQueued implements [wire.QueueReceiver]. It extends the attempt. conn may be nil.
+func (conn *connection) ReceiveQueued() {
 	if conn == nil {
 		return
 	}
@@ -60,8 +60,14 @@ func (c *Client) hurryInQueue() {
 	if conn == nil || conn.welcomed {
 		return
 	}
-	if a := conn.attempt; a != nil && a.queuedUntil != 0 && !a.hurried && c.active() {
+	link, canHurry := conn.link.(wire.QueueLink)
+	if a := conn.attempt; canHurry && a != nil && a.queuedUntil != 0 && !a.hurried && c.active() {
 		a.hurried = true
-		_ = conn.socket.sendFrame(wire.ClientFrame{Hurry: true}) // the reading goroutine reports a lost connection
+		link.Hurry()
 	}
+}
+
+// Hurry implements [wire.QueueLink].
+func (l *socket) Hurry() {
+	_ = l.sendFrame(wire.ClientFrame{Hurry: true}) // the reading goroutine reports a lost connection
 }

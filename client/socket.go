@@ -196,7 +196,7 @@ func (l *socket) received(message []byte) error {
 	case frame.Reply != nil:
 		l.receiveQueryAnswer(frame.Reply)
 	case frame.Queued:
-		l.owner.receiveQueued()
+		l.owner.ReceiveQueued()
 	case frame.Heartbeat: // not requested by this client
 	case frame.Down.Welcome != nil:
 		l.info.Store(frame.Info)

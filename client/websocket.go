@@ -143,7 +143,7 @@ func (s *WebSocket) logIn(ctx context.Context, login invitation.Login, open func
 			return nil, fmt.Errorf("client: get a token: %w", err)
 		}
 	}
-	conn.claimPlace(frame)
+	conn.ClaimPlace(frame)
 	s.fitLogin(frame)
 	conn.deferReports(login.Words[len(frame.Words):])
 	l, err := open()

@@ -33,6 +33,20 @@ type Receiver interface {
 	Lost(err error)
 }
 
+// QueueLink is a [Link] whose login can wait in the queue of a busy node.
+type QueueLink interface {
+	// Hurry sends that frame. It neither blocks nor calls the Receiver.
+	Hurry()
+}
+
+// QueueReceiver is the [Receiver] of a client, as a [QueueLink] uses it.
+type QueueReceiver interface {
+	// ClaimPlace sets the fields of a login from which the node chooses its place in the queue.
+	ClaimPlace(login *Login)
+	// ReceiveQueued handles a Queued frame.
+	ReceiveQueued()
+}
+
 // LinkOf returns the [Link] behind a client.Link, which hides the methods from programs. It returns nil for nil.
 func LinkOf(link interface{ Close() error }) Link { return unhide[Link](link) }
 

@@ -54,6 +54,9 @@ func (t *trunk) open(login invitation.Login, receiver client.Receiver) (client.L
 	t.links[l.stream] = l
 	t.mu.Unlock()
 	frame := &wire.Login{Login: login, MinVersion: wire.ProtocolVersion, MaxVersion: wire.ProtocolVersion}
+	if queue, ok := l.receiver.(wire.QueueReceiver); ok {
+		queue.ClaimPlace(frame)
+	}
 	if err := l.send(mux.Open, wire.ClientFrame{Login: frame}); err != nil {
 		t.remove(l.stream)
 		return nil, err
@@ -132,6 +135,10 @@ func (l *link) receive(payload []byte) {
 	case errors.Is(err, wire.ErrUnknownFrame):
 	case err != nil:
 		l.receiver.Lost(fmt.Errorf("decode a frame of the node: %w", err))
+	case frame.Queued:
+		if queue, ok := l.receiver.(wire.QueueReceiver); ok {
+			queue.ReceiveQueued()
+		}
 	default:
 		l.receiver.Receive(frame.Down) // the client ignores an empty Down
 	}
@@ -139,6 +146,11 @@ func (l *link) receive(payload []byte) {
 
 // Say implements [wire.Link].
 func (l *link) Say(up protocol.Up) error { return l.send(mux.Frame, wire.ClientFrame{Up: up}) }
+
+// Hurry implements [wire.QueueLink].
+func (l *link) Hurry() {
+	_ = l.send(mux.Frame, wire.ClientFrame{Hurry: true}) // serve reports a broken connection
+}
 
 // payloads are buffers to encode into.
 var payloads = sync.Pool{New: func() any { return new([]byte) }}
