@@ -51,6 +51,8 @@ func (c Config) gateway() gateway.Config {
 		g.ICE = servers.Configuration
 		if c.TURN.Hook != nil {
 			g.FetchICE = servers.Fetch
+		} else {
+			g.ICEAtHand = servers.AtHand
 		}
 	}
 	for _, change := range c.tune {

@@ -42,15 +42,14 @@ const (
 type Config struct {
 	// URLs name the servers, for example stun:example.com, turn:example.com?transport=tcp and turns:example.com:443.
 	URLs []string
-	// Secret returns the secret of the TURN servers in URLs. It is called for each credential, so it can be rotated. It
-	// must not block, because a ring waits for it.
+	// Secret returns the secret of the TURN servers in URLs. A change takes effect within a second.
 	Secret func() []byte
 	// TTL is for how long a credential can open a relay. 0: DefaultTTL.
 	TTL time.Duration
 	// RelayOnly asks the devices to send all media through a TURN server.
 	RelayOnly bool
 	// Fixed returns further servers with their credentials, such as from [ParseFixedServers]. Every user can keep these
-	// credentials. It is called for each call, so they can be rotated. It must not block either.
+	// credentials. A change takes effect within a second.
 	Fixed func() []invitation.ICEServer
 	// Hook adds the servers that a back end names for a user. Only [Servers.Fetch] uses it. An answer without a lifetime
 	// is taken to last for TTL.
@@ -61,6 +60,7 @@ type Config struct {
 type Servers struct {
 	config     Config
 	stun, turn []string
+	recent     recentSources
 }
 
 // New checks the configuration.
@@ -115,10 +115,12 @@ func (s *Servers) Fetch(ctx context.Context, user invitation.User) (invitation.I
 
 // Configuration implements gateway.Config.ICE.
 func (s *Servers) Configuration(user invitation.User) invitation.ICEConfiguration {
-	c := s.signed(user)
-	if s.config.Fixed != nil {
-		c.Servers = appendServers(c.Servers, s.config.Fixed())
-	}
+	return s.configuration(user, s.readSources())
+}
+
+func (s *Servers) configuration(user invitation.User, from *sources) invitation.ICEConfiguration {
+	c := s.signed(user, from.secret)
+	c.Servers = appendServers(c.Servers, from.fixed)
 	return c
 }
 
@@ -138,7 +140,7 @@ func appendServers(list, more []invitation.ICEServer) []invitation.ICEServer {
 }
 
 // signed returns the servers of Config.URLs.
-func (s *Servers) signed(user invitation.User) invitation.ICEConfiguration {
+func (s *Servers) signed(user invitation.User, secret []byte) invitation.ICEConfiguration {
 	c := invitation.ICEConfiguration{TTL: s.config.TTL, RelayOnly: s.config.RelayOnly}
 	if s.stun != nil {
 		c.Servers = append(c.Servers, invitation.ICEServer{URLs: slices.Clone(s.stun)})
@@ -148,7 +150,7 @@ func (s *Servers) signed(user invitation.User) invitation.ICEConfiguration {
 	}
 	// The name is a pseudonym, because TURN sends it unencrypted and user ids are often phone numbers. It is the same in
 	// all calls of a user, so that the server's quota for each user applies.
-	secret, expiry := s.config.Secret(), time.Now().Add(c.TTL+time.Second-1).Unix()
+	expiry := time.Now().Add(c.TTL + time.Second - 1).Unix()
 	name := fmt.Sprintf("%d:%x", expiry, sign(sha256.New, secret, "turn user "+string(user))[:8])
 	c.Servers = append(c.Servers, invitation.ICEServer{
 		URLs: slices.Clone(s.turn), Username: name, Credential: Password(secret, name),

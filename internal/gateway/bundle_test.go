@@ -1,7 +1,7 @@
 package gateway_test
 
 import (
-	"context"
+	"math"
 	"reflect"
 	"slices"
 	"strings"
@@ -81,6 +81,17 @@ func TestABundleHasTheLimitsOfOneText(t *testing.T) {
 	}
 }
 
+func TestTheNumbersOfABundleDoNotWrap(t *testing.T) {
+	bubble(t, nil, func(w *world) {
+		c, _ := w.taking(wire.Takes{})
+		m := &protocol.CallMessage{ID: bundleID, PeerLegID: 1, Seq: math.MaxUint32, More: []string{"b"}}
+		c.send(wire.ClientFrame{Up: protocol.Up{Talk: &protocol.Talk{Message: m}}})
+		if e := c.receive().Down.Talk.Error; e.Error != invitation.InvalidArgument {
+			w.t.Errorf("got %+v", e)
+		}
+	})
+}
+
 func TestEachTextOfABundleCountsForTheRate(t *testing.T) {
 	bubble(t, func(c *gateway.Config) { c.FrameBurst = 100 }, func(w *world) {
 		c, _ := w.taking(wire.Takes{})
@@ -106,8 +117,8 @@ func TestICEServersComeBeforeARing(t *testing.T) {
 	}
 	ring := notice(invitation.RemoteInvitationReceived)
 	for name, test := range map[string]struct {
-		down                     protocol.Down
-		unwanted, hasHook, comes bool
+		down                             protocol.Down
+		unwanted, hasHook, isSlow, comes bool
 	}{
 		"a ring":              {down: ring, comes: true},
 		"an accepted send":    {down: answer(protocol.Send, invitation.OK), comes: true},
@@ -116,15 +127,14 @@ func TestICEServersComeBeforeARing(t *testing.T) {
 		"another view":        {down: notice(invitation.RemoteCanceled)},
 		"an older SDK":        {down: ring, unwanted: true},
 		"a hook for the TURN": {down: ring, hasHook: true},
+		"a slow secret":       {down: ring, isSlow: true},
 	} {
 		bubble(t, func(c *gateway.Config) {
-			c.ICE = func(user invitation.User) invitation.ICEConfiguration {
-				return invitation.ICEConfiguration{Servers: []invitation.ICEServer{{Username: string(user)}}}
-			}
 			if test.hasHook {
-				c.FetchICE = func(context.Context, invitation.User) (invitation.ICEConfiguration, error) {
-					return invitation.ICEConfiguration{}, nil
-				}
+				return
+			}
+			c.ICEAtHand = func(user invitation.User) (invitation.ICEConfiguration, bool) {
+				return invitation.ICEConfiguration{Servers: []invitation.ICEServer{{Username: string(user)}}}, !test.isSlow
 			}
 		}, func(w *world) {
 			c, node := w.taking(wire.Takes{ICE: !test.unwanted})

@@ -155,9 +155,11 @@ type Config struct {
 	History func(ctx context.Context, user invitation.User, token string) (invitation.HistoryPage, error)
 	// OngoingCalls, if set, returns the calls of a user that a new leg can take over, at most [invitation.MaxOngoingCalls].
 	OngoingCalls func(ctx context.Context, user invitation.User) ([]invitation.OngoingCall, error)
-	// ICE, if set, returns the STUN and TURN servers for a call of a user. It must not block, because an actor calls it
-	// for each ring. Package ice has an implementation.
+	// ICE, if set, returns the STUN and TURN servers for a call of a user. It must not wait for the network. Package ice
+	// has an implementation.
 	ICE func(user invitation.User) invitation.ICEConfiguration
+	// ICEAtHand, if set, returns the same servers for a ring. An actor calls it, so it returns false instead of blocking.
+	ICEAtHand func(user invitation.User) (invitation.ICEConfiguration, bool)
 	// FetchICE replaces ICE, and may wait for the network until ctx is done. Only the rate of frames limits its calls. The
 	// client receives UNAVAILABLE for an error, and connects no media until a later query succeeds.
 	FetchICE func(ctx context.Context, user invitation.User) (invitation.ICEConfiguration, error)

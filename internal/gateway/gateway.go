@@ -198,7 +198,7 @@ func (c *conn) welcomeInfo() *wire.Info {
 		TokenRemaining: left,
 		MissedSeen:     g.config.Missed != nil && g.config.MarkSeen != nil,
 		DeletesCalls:   g.config.DeleteCalls != nil,
-		ICEWithRings:   g.hasICEAtHand(),
+		ICEWithRings:   g.config.ICEAtHand != nil,
 		TakesBundles:   true,
 		MaxPresence:    maxPresence,
 		Heartbeat:      heartbeat,

@@ -10,17 +10,17 @@ import (
 
 func (g *Gateway) hasICE() bool { return g.config.ICE != nil || g.config.FetchICE != nil }
 
-// hasICEAtHand reports whether the gateway can name the servers without waiting for a back end.
-func (g *Gateway) hasICEAtHand() bool { return g.config.ICE != nil && g.config.FetchICE == nil }
-
 // iceFor returns the servers that go before a frame, so that the device need not ask for them. It returns nil unless
 // the frame begins a call.
-func (c *conn) iceFor(down *protocol.Down) (ice *wire.Reply) {
-	if !beginsCall(down) || !c.takes.ICE || !c.g.hasICEAtHand() {
+func (c *conn) iceFor(down *protocol.Down) *wire.Reply {
+	if !beginsCall(down) || !c.takes.ICE || c.g.config.ICEAtHand == nil {
 		return nil
 	}
-	c.g.recoverHooks(func() { ice = &wire.Reply{Body: wire.ICE(c.g.config.ICE(c.user))} })
-	return ice
+	servers, ok := c.g.config.ICEAtHand(c.user)
+	if !ok {
+		return nil
+	}
+	return &wire.Reply{Body: wire.ICE(servers)}
 }
 
 // beginsCall reports whether a frame rings the device, or tells it that its invitation was sent.

@@ -92,9 +92,10 @@ func (g *Gateway) checkMessage(user invitation.User, t *protocol.Talk) protocol.
 		return protocol.Answer{Error: invitation.Forbidden, Refusal: invitation.PeerMessagesOff.Refusal()}
 	case t.Peer != nil && (!t.Peer.Peer.Valid() || t.Peer.Peer == user):
 		return protocol.Answer{Error: invitation.InvalidArgument, Refusal: invitation.MessagePeer.Refusal()}
-	case t.Message != nil && len(t.Message.More) >= protocol.MaxBundle:
+	case t.Message != nil && t.Message.HasTooManyTexts():
 		return protocol.Answer{Error: invitation.InvalidArgument, Refusal: &invitation.Refusal{
-			Cause: invitation.MessageText, Message: fmt.Sprintf("the message has more than %d texts", protocol.MaxBundle),
+			Cause:   invitation.MessageText,
+			Message: fmt.Sprintf("the message has more than %d texts, or numbers beyond 32 bits", protocol.MaxBundle),
 		}}
 	case t.Message != nil && !t.Message.Valid(limit), t.Peer != nil && !protocol.ValidMessage(t.Peer.Text, limit):
 		return protocol.Answer{Error: invitation.InvalidArgument, Refusal: &invitation.Refusal{

@@ -2,10 +2,10 @@ package node
 
 import (
 	"context"
-	"github.com/ringfleet/ringfleet/cluster"
 	"time"
 
 	"github.com/ringfleet/ringfleet/actors/homes"
+	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/internal/core/call"
 	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"

@@ -39,6 +39,11 @@ func (m *CallMessage) Frames() int {
 	return frames
 }
 
+// HasTooManyTexts reports whether m exceeds MaxBundle, or whether the numbers of its texts would wrap around.
+func (m *CallMessage) HasTooManyTexts() bool {
+	return len(m.More) >= MaxBundle || m.Seq+uint32(len(m.More)) < m.Seq
+}
+
 // Valid is [ValidMessage] for all texts of m, which share the limit.
 func (m *CallMessage) Valid(limit int) bool {
 	room := limit

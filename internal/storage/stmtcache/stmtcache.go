@@ -2,7 +2,7 @@
 // statement for each use, and compiling one of the history's statements takes several times as long as running it.
 // PostgreSQL's driver has such a cache of its own.
 //
-// A kept statement holds neither a lock nor the values of its last use, and SQLite compiles it again after a change of
+// A kept statement holds neither a lock nor the texts of its last use, and SQLite compiles it again after a change of
 // the schema.
 package stmtcache
 
