@@ -31,6 +31,11 @@ func reject(end invitation.End, cause invitation.Cause) *rejection {
 	return r
 }
 
+// isForExpiry reports whether the login's token has expired.
+func (r *rejection) isForExpiry() bool {
+	return r.ending.Refusal != nil && r.ending.Refusal.Cause == invitation.TokenExpired
+}
+
 // overloaded returns the rejection of a login that the client should retry after a time.
 func overloaded(after time.Duration, cause invitation.Cause) *rejection {
 	r := reject(invitation.EndOverloaded, cause)
@@ -119,12 +124,10 @@ func (g *Gateway) identify(l *wire.Login, r *credentials, began mono.Time) (auth
 	case l.User != "" && !l.User.Valid():
 		return auth.Identity{}, badUser(l.User)
 	}
-	count := g.admission.countLogin
-	if l.Waits { // the queue keeps to the node's rate
-		count = g.admission.countAddressLogin
-	}
-	if wait, cause := count(g.now(), r.Address); wait > 0 {
-		return auth.Identity{}, overloaded(wait, cause)
+	if !l.Waits { // the queue counts its own logins
+		if wait, cause := g.admission.countLogin(g.now(), r.Address); wait > 0 {
+			return auth.Identity{}, overloaded(wait, cause)
+		}
 	}
 	r.User, r.Profile = l.User, l.Profile
 	if l.Token != "" {

@@ -24,6 +24,7 @@ type waitingLogin struct {
 	place         place
 	rank          rank // it counts only once the login is authenticated
 	authenticated bool
+	holdsFrame    bool      // see holdBehind
 	turnAt        mono.Time // when the current turn began; 0: the login waits
 	tellAt        mono.Time // when the next Queued frame is due
 }
@@ -52,6 +53,10 @@ func (c *conn) joinQueue(l *wire.Login, size int) {
 	g, now := c.g, c.g.now()
 	if g.logins.bytes.Load()+int64(size) > g.config.MaxBuffered {
 		c.endLogin(overloaded(g.config.RetryAfter, invitation.NodeBusy))
+		return
+	}
+	if wait, cause := g.admission.countAddressLogin(now, c.arrival.credentials.Address); wait > 0 { // before it can use up a turn
+		c.endLogin(overloaded(wait, cause))
 		return
 	}
 	w := &waitingLogin{
@@ -97,6 +102,9 @@ func (c *conn) takeTurn(step func(*arrival) (waitsAgain bool)) {
 func (c *conn) checkInTurn(a *arrival) (waitsAgain bool) {
 	w := a.waiting
 	if r := c.authenticate(w.login, &a.credentials, c.g.now()); r != nil {
+		if r.isForExpiry() && c.g.now().Sub(w.since) >= firstQueued { // the token may have been valid at its arrival
+			r = reject(invitation.EndTokenExpired, "")
+		}
 		c.endLogin(r)
 		return false
 	}
@@ -189,6 +197,9 @@ func (c *conn) holdBehind(w *waitingLogin, f wire.ClientFrame, size int, over ti
 	if f.Up.Call != nil {
 		c.hurry()
 	}
+	c.mu.Lock()
+	w.holdsFrame = true
+	c.mu.Unlock()
 	return func() {
 		<-w.ended
 		if c.ending() {
@@ -205,6 +216,10 @@ func (c *conn) holdBehind(w *waitingLogin, f wire.ClientFrame, size int, over ti
 // timed out, and when to check again. The wait has no time limit, so pings must find a client that has vanished.
 func (c *conn) checkWaitingLocked(now, idleAt mono.Time) (end invitation.End, next mono.Time) {
 	w := c.arrival.waiting
+	if w.holdsFrame { // the client's pongs are not read
+		c.lastFrameAt.Store(int64(now))
+		idleAt = now.Add(c.g.config.IdleTimeout)
+	}
 	var turnEnd mono.Time
 	if w.turnAt != 0 {
 		turnEnd = w.turnAt.Add(c.g.config.LoginTimeout)

@@ -4,6 +4,8 @@ import (
 	"context"
 	"crypto/tls"
 	"fmt"
+	"net/http"
+	"net/netip"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -395,5 +397,54 @@ func TestAttachedLoginsWait(t *testing.T) {
 		}
 		a.Receive([]byte(`{"hurry":{}}`))
 		w.wantOrder("bob", "idle1", "idle2")
+	})
+}
+
+func TestAnAddressOverItsRateUsesNoTurns(t *testing.T) {
+	bubble(t, func(c *gateway.Config) {
+		c.LoginRate, c.LoginRatePerAddress = 1, 1
+		c.ClientAddress = func(r *http.Request) netip.Addr { return netip.MustParseAddr(r.Header.Get("From")) }
+	}, func(w *world) {
+		from := func(address string, user invitation.User) *client {
+			c := w.connect(wire.JSON, "From", address)
+			c.send(waitingFrame(user))
+			synctest.Wait()
+			return c
+		}
+		for i := range 200 {
+			from("192.0.2.1", invitation.User(fmt.Sprint("idle", i))).drain()
+		}
+		start := time.Now()
+		from("192.0.2.2", "call").checkWelcome()
+		if took := time.Since(start); took > 5*time.Second {
+			w.t.Errorf("the call has waited for %v", took)
+		}
+	})
+}
+
+// An SDK gives a first login up after UNAUTHORIZED, but gets a new token after TOKEN_EXPIRED.
+func TestATokenThatExpiresBeforeItsCheck(t *testing.T) {
+	bubble(t, func(c *gateway.Config) {
+		expires := time.Now().Add(2 * time.Second)
+		c.LoginRate = 1
+		c.Authenticator = authenticator(func(_ context.Context, r auth.Request) (auth.Identity, error) {
+			return auth.Identity{User: r.User, Expires: expires}, nil
+		})
+	}, func(w *world) {
+		w.queueMany(40)
+		w.queue("alice").checkEndAfterQueued(invitation.EndTokenExpired)
+		time.Sleep(time.Minute)
+		w.queue("alice").checkEndAfterQueued(invitation.EndUnauthorized)
+	})
+}
+
+func TestALoginWithAFrameBehindItIsNotIdle(t *testing.T) {
+	bubble(t, oneLoginPerSecond, func(w *world) {
+		w.g.HoldAttaches(2 * time.Minute)
+		c := w.queue("idle")
+		c.call(send(1, "bob"))
+		c.drain()
+		time.Sleep(2*time.Minute + 10*time.Second)
+		w.wantLog("attach 1 idle/phone", "say 1 send")
 	})
 }

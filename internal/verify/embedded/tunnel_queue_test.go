@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -36,6 +38,27 @@ func TestTunnelsWaitInTheQueueOfLogins(t *testing.T) {
 			if opens != 1 || b.logins.Load() != 1 {
 				t.Errorf("device %d has opened %d tunnels, and was identified %d times", i, opens, b.logins.Load())
 			}
+		}
+	})
+}
+
+// TestAWaitingLoginIsOlderThanALoginThatOvertakesIt: under the policy single, the device that has logged in last stays.
+func TestAWaitingLoginIsOlderThanALoginThatOvertakesIt(t *testing.T) {
+	embedded(t, ringfleet.Config{LoginRate: 4, SingleDevice: true}, func(t *testing.T, node *ringfleet.Node) {
+		var logins sync.WaitGroup
+		for i := range 80 {
+			user := invitation.User(fmt.Sprint("user", i))
+			logins.Go(func() { newBus(t, node, user).login(t, user) })
+		}
+		time.Sleep(time.Second)
+		var phone *client.Client
+		logins.Go(func() { phone = newBus(t, node, "alice").login(t, "alice") })
+		time.Sleep(3 * time.Second)
+		tablet := testnode.Dial(t, node, client.Options{User: "alice", Device: "tablet"})
+		logins.Wait()
+		time.Sleep(10 * time.Second)
+		if phone.Connected() || !tablet.Connected() {
+			t.Errorf("connected: the phone: %v, the tablet: %v", phone.Connected(), tablet.Connected())
 		}
 	})
 }
