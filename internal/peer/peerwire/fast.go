@@ -125,7 +125,7 @@ func callIsUTF8(p *peerpb.CallEnvelope) bool {
 	}
 	switch m := p.GetMessage().(type) {
 	case *peerpb.CallEnvelope_Text:
-		return allUTF8(m.Text.GetText(), m.Text.GetEarlyOffer())
+		return allUTF8(m.Text.GetText(), m.Text.GetEarlyOffer()) && allUTF8(m.Text.GetMoreTexts()...)
 	case *peerpb.CallEnvelope_Sync:
 		return legSyncIsUTF8(m.Sync)
 	case *peerpb.CallEnvelope_PeerText:

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ringfleet/ringfleet"
@@ -50,7 +51,7 @@ func TestAWaitingLoginIsOlderThanALoginThatOvertakesIt(t *testing.T) {
 			user := invitation.User(fmt.Sprint("user", i))
 			logins.Go(func() { newBus(t, node, user).login(t, user) })
 		}
-		time.Sleep(time.Second)
+		synctest.Wait()
 		var phone *client.Client
 		logins.Go(func() { phone = newBus(t, node, "alice").login(t, "alice") })
 		time.Sleep(3 * time.Second)
