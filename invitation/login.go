@@ -32,6 +32,9 @@ type Login struct {
 	Groups bool
 	// ObeysRelayOnly is set if the app can take part in a call with [Decision.RelayOnly].
 	ObeysRelayOnly bool
+	// Waited is for how long the login has waited in the node's queue. The node sets it, because such a login is older
+	// than the logins and logouts of that time.
+	Waited time.Duration
 	// Limits are the user's own limits, or nil. The gateway sets them.
 	Limits *Limits
 	// Session is the user's session on the platform, or "". The gateway sets it.

@@ -134,7 +134,8 @@ func (c *conn) attachInTurn(a *arrival) (waitsAgain bool) {
 	case expired:
 		c.endLogin(reject(invitation.EndTokenExpired, ""))
 	default:
-		w.login.SubtractDelay(now.Sub(w.since))
+		w.login.Waited = now.Sub(w.since)
+		w.login.SubtractDelay(w.login.Waited)
 		c.endLogin(c.attachInSession(w.login))
 	}
 	return false

@@ -140,7 +140,7 @@ func (h *Home) Connect(s *Step, wallClock, conn uint64, age time.Duration, login
 		h.lazy.formerNumbers = nil
 	}
 	if !login.Resume {
-		h.loginAt = opened // a login that has waited in a queue is older than the logouts and logins of that time
+		h.loginAt = max(s.Now.Add(-login.Waited), 1)
 	} else if newLogin {
 		h.loginAt = 0
 	}
