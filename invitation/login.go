@@ -21,7 +21,8 @@ type Login struct {
 	// MissedWelcomes is how many earlier logins with this Stamp the device has sent without receiving a Welcome.
 	MissedWelcomes uint32
 
-	// Age is how long the login was delayed on nodes and between them, as far as they can measure it.
+	// Age is for how long the login has waited in the node's queue. The gateway sets it, because such a login is older
+	// than the logins and logouts of that time.
 	Age time.Duration
 
 	// Profile is the user's name and picture. For a login over the network the node's authenticator decides them.
@@ -32,9 +33,6 @@ type Login struct {
 	Groups bool
 	// ObeysRelayOnly is set if the app can take part in a call with [Decision.RelayOnly].
 	ObeysRelayOnly bool
-	// Waited is for how long the login has waited in the node's queue. The node sets it, because such a login is older
-	// than the logins and logouts of that time.
-	Waited time.Duration
 	// Limits are the user's own limits, or nil. The gateway sets them.
 	Limits *Limits
 	// Session is the user's session on the platform, or "". The gateway sets it.

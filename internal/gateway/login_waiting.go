@@ -55,7 +55,8 @@ func (c *conn) joinQueue(l *wire.Login, size int) {
 		c.endLogin(overloaded(g.config.RetryAfter, invitation.NodeBusy))
 		return
 	}
-	if wait, cause := g.admission.countAddressLogin(now, c.arrival.credentials.Address); wait > 0 { // before it can use up a turn
+	// An address that is over its rate must not use up the turns of others.
+	if wait, cause := g.admission.countAddressLogin(now, c.arrival.credentials.Address); wait > 0 {
 		c.endLogin(overloaded(wait, cause))
 		return
 	}
@@ -134,8 +135,8 @@ func (c *conn) attachInTurn(a *arrival) (waitsAgain bool) {
 	case expired:
 		c.endLogin(reject(invitation.EndTokenExpired, ""))
 	default:
-		w.login.Waited = now.Sub(w.since)
-		w.login.SubtractDelay(w.login.Waited)
+		w.login.Age = now.Sub(w.since)
+		w.login.SubtractDelay(w.login.Age)
 		c.endLogin(c.attachInSession(w.login))
 	}
 	return false

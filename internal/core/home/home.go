@@ -140,7 +140,7 @@ func (h *Home) Connect(s *Step, wallClock, conn uint64, age time.Duration, login
 		h.lazy.formerNumbers = nil
 	}
 	if !login.Resume {
-		h.loginAt = max(s.Now.Add(-login.Waited), 1)
+		h.loginAt = max(s.Now.Add(-login.Age), 1)
 	} else if newLogin {
 		h.loginAt = 0
 	}

@@ -34,11 +34,12 @@ func (f *frameCounter) count(direction string, unread *bytes.Buffer, data []byte
 	}
 	unread.Write(data)
 	for {
-		rest := bytes.NewReader(unread.Bytes())
-		frame, err := ws.ReadFrame(rest)
-		if err != nil {
+		rest := bytes.NewBuffer(unread.Bytes())
+		header, err := ws.ReadHeader(rest)
+		if err != nil || int64(rest.Len()) < header.Length {
 			return
 		}
+		frame := ws.Frame{Header: header, Payload: rest.Next(int(header.Length))}
 		unread.Next(unread.Len() - rest.Len())
 		if frame.Header.OpCode == ws.OpText {
 			kind := strings.Split(string(ws.UnmaskFrame(frame).Payload), `"`)[1]

@@ -16,7 +16,16 @@ import type { Profile } from "../wire/profile.js";
 import { backoffLimit } from "./backoff.js";
 import { emitter } from "../platform/emitter.js";
 import { cannotOpen, End, endName, http401, isEndCode, unreachable } from "../wire/endings.js";
-import type { ClientFrame, IceAnswer, LegFrame, Login, Presence, ServerFrame, TokenState, Welcome } from "../wire/frames.js";
+import type {
+  ClientFrame,
+  IceAnswer,
+  LegFrame,
+  Login,
+  Presence,
+  ServerFrame,
+  TokenState,
+  Welcome,
+} from "../wire/frames.js";
 import { newLiveness } from "./liveness.js";
 import { newMessageLimits } from "../wire/message-limits.js";
 import { RingfleetError } from "../wire/outcome.js";
