@@ -56,6 +56,7 @@ func TestSettledViewTravelsWithTheNextFrame(t *testing.T) {
 	for onlySettles, want := range map[bool]time.Duration{true: 250 * time.Millisecond, false: 0} {
 		bubble(t, nil, func(w *world) {
 			c := w.online("alice")
+			synctest.Wait() // the writer of the Welcome ends
 			view := &protocol.LegView{ID: bundleID, LegID: 1, Settled: true, OnlySettles: onlySettles}
 			begin := time.Now()
 			w.g.Deliver(1, protocol.Down{Talk: &protocol.Talk{View: view}})
