@@ -24,7 +24,8 @@ func (conn *connection) ClaimPlace(login *wire.Login) {
 	if a := conn.attempt; a != nil {
 		p := c.readLazy().phone
 		a.hurried = c.active()
-		login.Waits, login.Active, login.InCall = true, a.hurried, p != nil && p.engaged > 0
+		login.Waits, login.Active = true, a.hurried
+		login.InCall = p != nil && p.engaged > 0
 	}
 }
 

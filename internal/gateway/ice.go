@@ -34,7 +34,8 @@ func beginsCall(down *protocol.Down) bool {
 // appendICELocked queues the result of iceFor. One such frame is enough for all rings of a write, and a device that
 // reads slowly gets none. A device without servers asks for them.
 func (c *conn) appendICELocked(ice *wire.Reply) {
-	if ice == nil || c.stalled || c.out != nil && c.out.hasICE {
+	isQueued := c.out != nil && c.out.hasICE
+	if ice == nil || c.stalled || isQueued {
 		return
 	}
 	if c.appendFrame(wire.ServerFrame{Reply: ice}) == nil { // the query reports servers that cannot be encoded

@@ -26,7 +26,7 @@ const (
 	untoldPerProcessor = 8
 	// A batch of attaches has this many turns for each processor. They are about 5 ms of work in the cluster.
 	attachesPerProcessor = 32
-	// checksPerAttach is how many times larger the batches and the rate of checks are than those of attaches.
+	// checksPerAttach is how many tokens the gateway may check for each device that it attaches.
 	checksPerAttach = 4
 	// maxBatchPause limits the wait for a probe, so that devices can still log in while an actor blocks.
 	maxBatchPause = time.Second

@@ -39,8 +39,9 @@ const (
 // claimedRank returns the rank that a login asks for.
 func claimedRank(l *wire.Login) rank {
 	isLive := func(w invitation.Word) bool { return w.Kind != invitation.WordDone }
+	hasCall := l.InCall || slices.ContainsFunc(l.Words, isLive)
 	switch {
-	case l.Resume && (l.InCall || slices.ContainsFunc(l.Words, isLive)):
+	case l.Resume && hasCall:
 		return rankCall
 	case l.Active:
 		return rankActive

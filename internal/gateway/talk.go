@@ -30,7 +30,10 @@ func (g *Gateway) maxMessage() int {
 
 // hasText reports whether t has a text for another device.
 func hasText(t *protocol.Talk) bool {
-	return t != nil && (t.Peer != nil || t.Message != nil && !isAck(t))
+	if t == nil || isAck(t) {
+		return false
+	}
+	return t.Peer != nil || t.Message != nil
 }
 
 // isBundle reports whether t has several texts.

@@ -39,7 +39,7 @@ type QueueLink interface {
 	Hurry()
 }
 
-// QueueReceiver is the [Receiver] of a client, as a [QueueLink] uses it.
+// QueueReceiver has the methods that a [QueueLink] calls on its [Receiver].
 type QueueReceiver interface {
 	// ClaimPlace sets the fields of a login from which the node chooses its place in the queue.
 	ClaimPlace(login *Login)

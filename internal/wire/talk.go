@@ -228,7 +228,8 @@ func parseLegView(m *clientpb.LegView) (*protocol.LegView, error) {
 // fillCallMessage sets all fields of to. id is the text form of m.ID.
 func fillCallMessage(to *clientpb.CallMessage, m *protocol.CallMessage, id string) {
 	to.InvitationId, to.PeerLegId, to.Peer = id, m.PeerLegID, string(m.Peer)
-	to.Seq, to.Ack, to.Text, to.MoreTexts = m.Seq, m.Ack, m.Text, m.More
+	to.Seq, to.Ack = m.Seq, m.Ack
+	to.Text, to.MoreTexts = m.Text, m.More
 	to.AckMayWait, to.EarlyOffer = m.AckMayWait, m.EarlyOffer
 }
 

@@ -103,8 +103,10 @@ func NewText(from, to facts.Address, t Text) *Envelope {
 func (e *Envelope) Unbundle() (singles []*Envelope) {
 	t := *e.Text
 	bundle := protocol.CallMessage{Seq: t.Seq, Text: t.Text, More: t.More, AckMayWait: t.AckMayWait}
+	t.More = nil
 	for m := range bundle.Singles() {
-		t.Seq, t.Text, t.More, t.AckMayWait = m.Seq, m.Text, nil, m.AckMayWait
+		t.Seq, t.Text = m.Seq, m.Text
+		t.AckMayWait = m.AckMayWait
 		single := NewText(e.From, e.To, t)
 		single.Route = e.Route
 		singles = append(singles, single)

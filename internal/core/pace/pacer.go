@@ -135,7 +135,8 @@ func (p *Pacer) mark(l *lane) {
 		p.mu.Lock()
 		m := &Mark{Number: number, Placement: p.listed, Registering: !l.waiting[Registration].empty(), Wanted: l.wanted}
 		m.Lag = p.ownLag(p.config.Now())
-		m.Called, l.wanted, l.called = l.called, nil, nil
+		m.Called = l.called
+		l.wanted, l.called = nil, nil
 		p.mu.Unlock()
 		p.send(l, m)
 	})

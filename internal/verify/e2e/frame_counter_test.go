@@ -16,7 +16,7 @@ type frameCounter struct {
 	frames map[string]int // nil: nothing is counted
 }
 
-// take returns the counts, and begins to count anew.
+// take returns the counts, and resets them.
 func (f *frameCounter) take() map[string]int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
