@@ -58,8 +58,9 @@ type attempt struct {
 	err      error // why there is no Welcome
 	newToken bool  // the token came from the application, so the next attempt may get a different token
 
-	queuedUntil time.Duration // when the node's last Queued frame expires; 0: there was none
-	hurried     bool          // the node knows that the client is active
+	queuedUntil   time.Duration // when the node's last Queued frame expires; 0: there was none
+	claimedActive bool          // the login has said that the client is active
+	hurried       bool          // a Hurry was sent
 }
 
 // Receive implements [wire.Receiver].
@@ -294,7 +295,7 @@ func (c *Client) receiveWelcome(conn *connection, w *protocol.Welcome) {
 	}
 	c.emitSession(SessionConnected, nil)
 	c.sendQueuedReports(reportBurst)
-	c.readLazy().phone.welcome(conn) // before the requests, so that a hang-up comes before the next call
+	c.readLazy().phone.welcome(conn, w.TookLegs) // before the requests, so that a hang-up comes before the next call
 	c.rejectUnsupported()
 	if c.pending.len()+c.live.n > 0 {
 		c.writeLazy().fastRetryUntil = c.now() + fastRetryTime

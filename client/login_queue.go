@@ -13,19 +13,23 @@ import (
 // queuedTime is how long an attempt lasts after a Queued frame.
 const queuedTime = 10 * time.Second
 
-// ClaimPlace implements [wire.QueueReceiver]. conn may be nil.
-func (conn *connection) ClaimPlace(login *wire.Login) {
+// CompleteLogin implements [wire.QueueReceiver]. conn may be nil.
+func (conn *connection) CompleteLogin(login *wire.Login) {
 	if conn == nil {
 		return
 	}
 	c := conn.c
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if a := conn.attempt; a != nil {
-		p := c.readLazy().phone
-		a.hurried = c.active()
-		login.Waits, login.Active = true, a.hurried
-		login.InCall = p != nil && p.engaged > 0
+	a, p := conn.attempt, c.readLazy().phone
+	if a == nil || c.conn != conn {
+		return
+	}
+	a.claimedActive = c.active()
+	login.Waits, login.Active = true, a.claimedActive
+	login.InCall = p != nil && p.engaged > 0
+	if p != nil && login.Resume {
+		login.Legs = p.device.LoginLegs(p.now())
 	}
 }
 
@@ -55,14 +59,20 @@ func (conn *connection) awaitTurn(ctx context.Context) {
 	}
 }
 
-// hurryInQueue asks for a better place in the queue if the client has become active since its login.
+// hurryInQueue tells the node if the client has become active since its login, or if a leg in that login has changed.
 func (c *Client) hurryInQueue() {
 	conn := c.conn
 	if conn == nil || conn.welcomed {
 		return
 	}
 	link, canHurry := conn.link.(wire.QueueLink)
-	if a := conn.attempt; canHurry && a != nil && a.queuedUntil != 0 && !a.hurried && c.active() {
+	a, p := conn.attempt, c.readLazy().phone
+	if !canHurry || a == nil || a.queuedUntil == 0 || a.hurried {
+		return
+	}
+	becameActive := !a.claimedActive && c.active()
+	legChanged := p != nil && p.device.LoginOutdated()
+	if becameActive || legChanged {
 		a.hurried = true
 		link.Hurry()
 	}

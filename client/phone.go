@@ -31,7 +31,7 @@ func (c *Client) usePhone() *phone {
 	if r.phone == nil {
 		r.phone = &phone{c: c, device: side.New(randomID())}
 		if c.conn != nil && c.conn.welcomed {
-			r.phone.welcome(c.conn)
+			r.phone.welcome(c.conn, false)
 		}
 	}
 	return r.phone
@@ -71,13 +71,14 @@ func (p *phone) input(to func(*side.Device, *side.Step)) {
 	}
 }
 
-func (p *phone) welcome(conn *connection) {
+func (p *phone) welcome(conn *connection, tookLegs bool) {
 	p.input(func(d *side.Device, s *side.Step) {
 		maxMessage := 0
 		if conn.socket != nil {
 			maxMessage = int(conn.socket.nodeInfo().MaxMessage)
 		}
-		d.Welcome(s, time.Duration(conn.callGrace)*time.Second, time.Duration(conn.maxAbsence)*time.Second, maxMessage)
+		grace, maxAbsence := time.Duration(conn.callGrace)*time.Second, time.Duration(conn.maxAbsence)*time.Second
+		d.Welcome(s, grace, maxAbsence, maxMessage, tookLegs)
 	})
 }
 

@@ -143,15 +143,15 @@ func (s *WebSocket) logIn(ctx context.Context, login invitation.Login, open func
 			return nil, fmt.Errorf("client: get a token: %w", err)
 		}
 	}
-	conn.ClaimPlace(frame)
-	s.fitLogin(frame)
-	conn.deferReports(login.Words[len(frame.Words):])
 	l, err := open()
 	if err != nil {
 		return nil, err
 	}
 	l.renewal.source, l.user, l.owner = token, login.User, conn
 	frame.SubtractDelay(time.Since(builtAt))
+	conn.CompleteLogin(frame)
+	s.fitLogin(frame)
+	conn.deferReports(login.Words[len(frame.Words):])
 	if err := l.sendFrame(wire.ClientFrame{Login: frame}); err != nil {
 		l.conn.Close()
 		return nil, err
@@ -177,11 +177,16 @@ func (conn *connection) loginAge() time.Duration {
 
 // fitLogin removes the last reports from a login that is larger than nodes accept.
 func (s *WebSocket) fitLogin(l *wire.Login) {
-	for limit := int(s.maxSent.Load()); limit > 0 && len(l.Words) > 0; l.Words, l.MoreWords =
-		l.Words[:len(l.Words)/2], true {
-		if encoded, err := wire.EncodeUp(nil, s.codec(), wire.ClientFrame{Login: l}); err != nil || len(encoded) <= limit {
-			return
-		}
+	limit := int(s.maxSent.Load())
+	isTooLarge := func() bool {
+		encoded, err := wire.EncodeUp(nil, s.codec(), wire.ClientFrame{Login: l})
+		return err == nil && limit > 0 && len(encoded) > limit
+	}
+	if len(l.Legs) > 0 && isTooLarge() {
+		l.Legs = nil
+	}
+	for len(l.Words) > 0 && isTooLarge() {
+		l.Words, l.MoreWords = l.Words[:len(l.Words)/2], true
 	}
 }
 

@@ -53,6 +53,8 @@ const (
 	FeatureDirections
 	// FeatureBundles says that the member takes several texts of a call in one message.
 	FeatureBundles
+	// FeatureStandingOrders says that the member's homes take the orders for a user, and its directory sends them.
+	FeatureStandingOrders
 
 	endOfFeatures
 )

@@ -38,9 +38,12 @@ type CallOptions struct {
 	Orders func(invitation.User) []call.Order
 	// Limits is like Orders, for time limits.
 	Limits func(invitation.User) []call.StandingLimit
-	// NoOrders reports whether this node is sure that Orders and Limits of a user are empty, and that no other node has
-	// any for that user. If it is nil, the node is never sure.
-	NoOrders func(invitation.User) bool
+	// HasAllOrders reports whether no other node and no store has an order or a limit that this node's part of the
+	// directory lacks. If it is nil, the node is never sure.
+	HasAllOrders func() bool
+	// SendsOrders reports whether all members take [call.StandingOrders], and whether this node will call
+	// [Host.SendOrders] for the orders that it still lacks. If it is nil, the node sends none.
+	SendsOrders func() bool
 	// Member is called when a user has joined or left a group call.
 	Member func(*call.MemberEvent)
 	// Room is as in [call.Step].
@@ -190,35 +193,11 @@ func (h *Host) ReceiveCall(e *call.Envelope) {
 		if e.Sync != nil {
 			h.enforceOrders(e)
 		}
-	case e.Sync == nil && e.Order == nil && e.Claim == nil && e.Limit == nil:
+	case e.Sync == nil && e.Order == nil && e.Claim == nil && e.Limit == nil && e.Standing == nil:
 		_ = h.homes.TellUpTo(e.To.Device, e, textMailbox)
 	default:
 		_ = h.homes.Tell(e.To.Device, e)
 	}
-}
-
-// enforceOrders answers an envelope for the directory with the back end's orders that its sender lacks.
-func (h *Host) enforceOrders(e *call.Envelope) {
-	o, user := h.options.Calls, e.To.Device.User
-	if o == nil {
-		return
-	}
-	if o.Orders != nil {
-		if answer := call.Enforce(o.Orders(user), e); answer != nil {
-			h.sendCall(answer)
-		}
-	}
-	if o.Limits != nil {
-		if answer := call.EnforceLimit(o.Limits(user), e); answer != nil {
-			h.sendCall(answer)
-		}
-	}
-}
-
-// noOrders implements directory.Config.NoOrders.
-func (h *Host) noOrders(user invitation.User) bool {
-	o := h.options.Calls
-	return o != nil && o.NoOrders != nil && o.NoOrders(user)
 }
 
 // sendCall sends an envelope to a home or to the directory, on this node or another one.
@@ -236,7 +215,9 @@ func (h *Host) sendCall(e *call.Envelope) {
 func (a *sessionActor) step(now mono.Time, input func(*home.Step), msg any, hasTurn bool) {
 	defer a.trackActivity(a.activity(), a.host.view.Load())
 	options := a.host.options.Calls
-	if a.calls == nil && (options == nil || !aboutCalls(msg) && !addsMember(msg)) {
+	needsCalls := aboutCalls(msg) || addsMember(msg) || bringsLegs(msg)
+	mayBeginCalls := options != nil && needsCalls
+	if a.calls == nil && !mayBeginCalls {
 		a.host.step(now, input)
 		return
 	}
@@ -286,7 +267,16 @@ func aboutCalls(msg any) bool {
 	return false
 }
 
+func bringsLegs(msg any) bool {
+	m, ok := msg.(*connect)
+	return ok && len(m.legs) > 0
+}
+
 func (a *sessionActor) receiveCall(s *call.Step, msg any) {
+	if m, ok := msg.(*connect); ok {
+		a.calls.Connected(s, m.conn, m.legs)
+		return
+	}
 	if m, ok := msg.(*deviceInput); ok && m.up.Talk == nil {
 		a.calls.Overhear(s, &m.up)
 		return

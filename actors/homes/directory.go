@@ -68,6 +68,9 @@ func (d *directoryParts) receive(m *facts.Message) {
 // consume is receive for a message that goes back to the pool afterwards.
 func (d *directoryParts) consume(m *facts.Message) {
 	d.receive(m)
+	if m.Register != nil && m.Register.WantsOrders {
+		d.host.sendOrdersTo(m.From)
+	}
 	d.host.options.Pool.Release(m)
 }
 
@@ -86,15 +89,20 @@ func (h *Host) EnforceLogouts(u invitation.User) {
 
 // EnforceLogoutsFunc calls [Host.EnforceLogouts] for each user in this node's directory for whom match returns true.
 func (h *Host) EnforceLogoutsFunc(match func(invitation.User) bool) {
+	h.directory.eachUser(match, h.EnforceLogouts)
+}
+
+// eachUser calls do, without a lock, for each user for whom match returns true.
+func (d *directoryParts) eachUser(match func(invitation.User) bool, do func(invitation.User)) {
 	var users []invitation.User
-	for i := range h.directory.parts {
-		p := &h.directory.parts[i]
+	for i := range d.parts {
+		p := &d.parts[i]
 		p.mu.Lock()
 		users = slices.AppendSeq(users[:0], p.table.Users())
 		p.mu.Unlock()
 		for _, u := range users {
 			if match(u) {
-				h.EnforceLogouts(u)
+				do(u)
 			}
 		}
 	}
@@ -115,6 +123,13 @@ func (d *directoryParts) places(u invitation.User) []facts.Recipient {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.table.Places(u)
+}
+
+func (d *directoryParts) homesThatWantOrders(u invitation.User) []facts.Address {
+	p := d.part(u)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.table.HomesThatWantOrders(u)
 }
 
 func (d *directoryParts) complete() bool {

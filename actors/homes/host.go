@@ -227,10 +227,10 @@ func (h *Host) BeforeTakeover() {
 
 // Connect handles a device's authenticated connection. Messages to the device are sent through [Network].Device. age is
 // how long ago the connection was opened. A device's newest connection wins, whichever login arrives last.
-func (h *Host) Connect(conn uint64, age time.Duration, login *invitation.Login) error {
+func (h *Host) Connect(conn uint64, age time.Duration, login *invitation.Login, legs ...*protocol.Leg) error {
 	m := h.connects.Get().(*connect)
 	now := h.system.Now()
-	*m = connect{conn: conn, login: *login, at: now, opened: now.Add(-age)}
+	*m = connect{conn: conn, login: *login, legs: legs, at: now, opened: now.Add(-age)}
 	return h.homes.Tell(facts.Device{User: login.User, Name: login.Device}, m)
 }
 

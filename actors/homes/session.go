@@ -33,6 +33,7 @@ type (
 	connect struct {
 		conn   uint64
 		login  invitation.Login
+		legs   []*protocol.Leg
 		at     mono.Time // when the login reached the host
 		opened mono.Time // when its connection was opened
 	}

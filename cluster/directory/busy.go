@@ -102,9 +102,6 @@ func (t *Table) releaseBusy(e *entry, match func(invitation.Device) bool) {
 // registration has brought a new location.
 func (r *request) registerBusy(d *device, newer bool) {
 	in := r.in.Register
-	if !newer && (in.Place != d.place || in.Round < d.busyRound) {
-		return
-	}
 	revoked := !newer && in.Round == d.busyRound && in.LeaseTerm != 0 && d.busy == nil
 	if revoked {
 		return

@@ -45,7 +45,10 @@ func (r *request) register() {
 		}
 		d.place, d.connectedAt, d.raisedFrom = in.Place, in.ConnectedAt, cmp.Or(in.RaisedFrom, d.raisedFrom)
 	}
-	r.registerBusy(d, newer)
+	if isCurrent := newer || d.hasLatestRound(in); isCurrent {
+		d.wantsOrders = in.WantsOrders
+		r.registerBusy(d, newer)
+	}
 	if d.loginAt == 0 && d.hasLogin(in.Place) {
 		d.loginAt = in.LoginAt
 	}
@@ -115,6 +118,11 @@ func (d *device) precedes(in *facts.Register) bool {
 		return d.place.Lost
 	}
 	return in.ConnectedAt > d.connectedAt
+}
+
+// hasLatestRound reports whether a Register is from the device's location, and no later one has overtaken it.
+func (d *device) hasLatestRound(in *facts.Register) bool {
+	return in.Place == d.place && in.Round >= d.busyRound
 }
 
 // hasLogin reports whether a location belongs to the device's current login.
@@ -193,8 +201,9 @@ func (r *request) noCallers() bool {
 
 // noOrders reports whether the home may rely on having missed no order. Only a home with a call needs to know that.
 func (r *request) noOrders() bool {
-	ask := r.table.config.NoOrders
-	return ask != nil && r.in.Register.Busy.Until != 0 && ask(r.in.To.Device.User)
+	ask, in := r.table.config.NoOrders, r.in.Register
+	hasCall := in.WantsOrders || in.Busy.Until != 0
+	return ask != nil && hasCall && ask(r.in.To.Device.User, in.WantsOrders)
 }
 
 // sendCallers sends the given recipients to each of the callers. The message has the facts that [facts.Facts.Reply]

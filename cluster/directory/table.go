@@ -29,8 +29,9 @@ type Config struct {
 	Awaits func(invitation.User) bool
 	// RenewedAt returns when a node has last renewed a term of its lease, or 0. If it is nil, no node grants a lease.
 	RenewedAt func(grantor facts.Member, term uint32) Time
-	// NoOrders returns [facts.Registered.NoOrders] for a user. If it is nil, the directory is never sure.
-	NoOrders func(invitation.User) bool
+	// NoOrders returns [facts.Registered.NoOrders] for a user. wanted is [facts.Register.WantsOrders]. If NoOrders is nil,
+	// the directory is never sure.
+	NoOrders func(user invitation.User, wanted bool) bool
 	// Drains reports whether a member sends its devices to other nodes. If it is nil, no member does.
 	Drains func(facts.Member) bool
 }
@@ -79,6 +80,7 @@ type device struct {
 	busyRound    uint64      // the round of the Register message that set busy
 	busyTerm     uint32      // see [facts.Register.LeaseTerm]
 	busyReleased bool        // busy is valid only while the device is connected; see [Table.ReleaseBusy]
+	wantsOrders  bool        // see facts.Register
 	releaseUntil Time        // a renewal of the lease at this time or later undoes busyReleased; 0: none does
 }
 
@@ -128,6 +130,20 @@ func (t *Table) Presence(now Time, members facts.Members, u invitation.User) inv
 
 // Places returns a user's devices with their locations.
 func (t *Table) Places(u invitation.User) []facts.Recipient { return t.users[u].places() }
+
+// HomesThatWantOrders returns the homes of a user that have set [facts.Register.WantsOrders].
+func (t *Table) HomesThatWantOrders(u invitation.User) (homes []facts.Address) {
+	e := t.users[u].entry
+	if e == nil {
+		return nil
+	}
+	for _, d := range e.devices {
+		if d.wantsOrders && !d.place.Empty {
+			homes = append(homes, facts.Address{Node: d.place.Node, Device: facts.Device{User: u, Name: d.name}})
+		}
+	}
+	return homes
+}
 
 // handOverTime is how long after a device has connected its earlier home may still be passing on its calls.
 const handOverTime = 2 * time.Second

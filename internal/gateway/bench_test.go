@@ -39,7 +39,7 @@ type answering struct {
 	g *gateway.Gateway
 }
 
-func (a *answering) Attach(conn uint64, _ invitation.Login) error {
+func (a *answering) Attach(conn uint64, _ invitation.Login, _ ...*protocol.Leg) error {
 	a.g.Deliver(conn, protocol.Down{Welcome: &protocol.Welcome{Stamp: 1}})
 	return nil
 }

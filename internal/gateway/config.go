@@ -24,8 +24,8 @@ type Authenticator = auth.Authenticator
 type Backend interface {
 	// Attach is called for each authenticated login. The backend answers with a Welcome or an Ending, through Deliver. If
 	// the error is an invitation.End, the connection is closed with that code. For any other error the code is
-	// invitation.EndOverloaded.
-	Attach(conn uint64, login invitation.Login) error
+	// invitation.EndOverloaded. legs are the device's reports of its calls, if they have come with the login.
+	Attach(conn uint64, login invitation.Login, legs ...*protocol.Leg) error
 	// Say is called for each message from the device. The backend may retain the argument up and what it points to. An
 	// error that is an invitation.CallError is the answer to a request. For any other error the answer is
 	// invitation.Unavailable.

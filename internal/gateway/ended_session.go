@@ -28,6 +28,7 @@ func (c *conn) attachInSession(l *wire.Login) *rejection {
 		if !l.Resume || c.isInAnotherSession(l) {
 			return c.g.unauthenticated(auth.ErrSignedOut)
 		}
+		l.Legs = nil // its calls must not go on
 	}
 	if r := c.attach(l); r != nil {
 		return r

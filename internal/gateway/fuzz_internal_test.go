@@ -23,7 +23,7 @@ type recorder struct {
 	log []string
 }
 
-func (r *recorder) Attach(_ uint64, l invitation.Login) error {
+func (r *recorder) Attach(_ uint64, l invitation.Login, _ ...*protocol.Leg) error {
 	r.log = append(r.log, fmt.Sprintf("attach %q %q %d", l.User, l.Device, len(l.Words)))
 	return nil
 }

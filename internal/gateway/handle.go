@@ -115,6 +115,7 @@ func (c *conn) handleMessage(data []byte, now mono.Time) func() {
 	case f.Ping != nil:
 		c.send(wire.ServerFrame{Pong: f.Ping})
 	case f.Hurry:
+		c.withdrawLegs()
 		c.hurry()
 	default:
 		return c.handleFrame(&f, len(data), over)

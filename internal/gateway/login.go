@@ -56,6 +56,7 @@ func (c *conn) beginLogin(l *wire.Login, size int) func() {
 		c.joinQueue(l, size)
 		return nil
 	}
+	l.Legs = nil
 	return func() { c.loginUntold(l) }
 }
 
@@ -235,7 +236,7 @@ func (c *conn) attach(l *wire.Login) *rejection {
 	c.mu.Lock()
 	c.heartbeat, c.takes = l.Heartbeat, l.Takes
 	c.mu.Unlock()
-	if err := c.callAttach(login); err != nil {
+	if err := c.callAttach(login, l.Legs); err != nil {
 		return c.g.refusedAttach(err)
 	}
 	c.mu.Lock()
@@ -255,13 +256,13 @@ func (c *conn) attach(l *wire.Login) *rejection {
 	return nil
 }
 
-func (c *conn) callAttach(login invitation.Login) error {
+func (c *conn) callAttach(login invitation.Login, legs []*protocol.Leg) error {
 	c.backend.Lock()
 	defer c.backend.Unlock()
 	if c.backend.detached {
 		return invitation.EndLoginTimeout // only for the metrics, because the client already has its close code
 	}
-	err := c.g.backend.Attach(c.id, login)
+	err := c.g.backend.Attach(c.id, login, legs...)
 	c.backend.attached = err == nil
 	return err
 }

@@ -25,6 +25,7 @@ type waitingLogin struct {
 	rank          rank // it counts only once the login is authenticated
 	authenticated bool
 	holdsFrame    bool      // see holdBehind
+	legsOutdated  bool      // see withdrawLegs
 	turnAt        mono.Time // when the current turn began; 0: the login waits
 	tellAt        mono.Time // when the next Queued frame is due
 }
@@ -128,8 +129,11 @@ func (c *conn) checkInTurn(a *arrival) (waitsAgain bool) {
 func (c *conn) attachInTurn(a *arrival) (waitsAgain bool) {
 	w, now := a.waiting, c.g.now()
 	c.mu.Lock()
-	expired := c.token.expired(now)
+	expired, legsOutdated := c.token.expired(now), w.legsOutdated
 	c.mu.Unlock()
+	if legsOutdated || c.silence() > 0 { // a client that has given up this connection cannot withdraw its legs
+		w.login.Legs = nil
+	}
 	switch {
 	case c.g.draining.Load():
 		c.endLogin(&rejection{ending: c.g.shutdownEnding()})
@@ -138,6 +142,9 @@ func (c *conn) attachInTurn(a *arrival) (waitsAgain bool) {
 	default:
 		w.login.Age = now.Sub(w.since)
 		w.login.SubtractDelay(w.login.Age)
+		for _, leg := range w.login.Legs {
+			leg.Talk += w.login.Age
+		}
 		c.endLogin(c.attachInSession(w.login))
 	}
 	return false
@@ -194,6 +201,15 @@ func (c *conn) hurry() {
 	}
 }
 
+// withdrawLegs keeps the legs in a waiting login from the backend. The device reports them after the Welcome then.
+func (c *conn) withdrawLegs() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if w := c.waitingLoginLocked(); w != nil {
+		w.legsOutdated = true
+	}
+}
+
 // holdBehind returns the work that handles a frame after the login. The connection is not read until then. A request
 // right behind a Login is the answer to a push, so it counts as a Hurry.
 func (c *conn) holdBehind(w *waitingLogin, f wire.ClientFrame, size int, over time.Duration) func() {
@@ -202,6 +218,7 @@ func (c *conn) holdBehind(w *waitingLogin, f wire.ClientFrame, size int, over ti
 	}
 	c.mu.Lock()
 	w.holdsFrame = true
+	w.legsOutdated = true // a Hurry would not be read
 	c.mu.Unlock()
 	return func() {
 		<-w.ended

@@ -94,7 +94,7 @@ type refuser struct {
 	said int
 }
 
-func (*refuser) Attach(uint64, invitation.Login) error { return nil }
+func (*refuser) Attach(uint64, invitation.Login, ...*protocol.Leg) error { return nil }
 func (r *refuser) Say(uint64, invitation.User, invitation.Device, protocol.Up) error {
 	r.said++
 	return nil

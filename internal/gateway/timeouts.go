@@ -133,9 +133,14 @@ const reportSilenceAfter = 10 * time.Second
 // connection. [Backend.Detach] can still ask for the connection that has ended.
 func (g *Gateway) Silence(connection uint64) time.Duration {
 	if c, ok := g.conns.get(connection).(*conn); ok {
-		if d := g.now().Sub(mono.Time(c.lastFrameAt.Load())); d > g.config.PingInterval+pongTime {
-			return d
-		}
+		return c.silence()
+	}
+	return 0
+}
+
+func (c *conn) silence() time.Duration {
+	if d := c.g.now().Sub(mono.Time(c.lastFrameAt.Load())); d > c.g.config.PingInterval+pongTime {
+		return d
 	}
 	return 0
 }

@@ -34,16 +34,17 @@ type backend struct {
 	ups       []protocol.Up
 	talks     []*protocol.Talk
 	logins    []invitation.Login
+	loginLegs []*protocol.Leg
 	lag       time.Duration
 	attachErr error
 	sayErr    error
 }
 
-func (b *backend) Attach(conn uint64, login invitation.Login) error {
+func (b *backend) Attach(conn uint64, login invitation.Login, legs ...*protocol.Leg) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.log = append(b.log, fmt.Sprintf("attach %d %s/%s", conn, login.User, login.Device))
-	b.logins = append(b.logins, login)
+	b.logins, b.loginLegs = append(b.logins, login), append(b.loginLegs, legs...)
 	if b.attachErr != nil {
 		return b.attachErr
 	}

@@ -93,11 +93,11 @@ func (b backend) Lag() time.Duration { return b.node.homes.CommonLag() }
 func (b backend) Nodes() int { return len(b.node.peers.View().Members) }
 
 // Attach implements gateway.Backend.
-func (b backend) Attach(conn uint64, login invitation.Login) error {
+func (b backend) Attach(conn uint64, login invitation.Login, legs ...*protocol.Leg) error {
 	if !b.node.peers.Joined() {
 		return invitation.EndShutdown // the device should connect to a node that has joined
 	}
-	return b.node.homes.Connect(conn, b.node.gateway.Age(conn), &login)
+	return b.node.homes.Connect(conn, b.node.gateway.Age(conn), &login, legs...)
 }
 
 // Say implements gateway.Backend.

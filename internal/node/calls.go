@@ -28,12 +28,13 @@ func (n *Node) callOptions() *homes.CallOptions {
 		},
 		Send: n.sendCall, Decide: n.decideCall, Ended: n.callEnded, Silence: n.gateway.Silence, Ping: n.gateway.Ping,
 		Orders: func(user invitation.User) []call.Order { return n.orders.Of(user) }, Member: n.memberChanged,
-		CancelRing: n.cancelRing,
-		Remind:     n.remindOfRing,
-		Recovered:  func(t *protocol.Terms, age time.Duration) { n.users.CheckRecovered(n.running, t, age) },
-		Seated:     func(d facts.Device) { n.drafts.Changed(d) },
-		Limits:     func(user invitation.User) []call.StandingLimit { return n.orders.LimitsOf(user) },
-		NoOrders:   func(user invitation.User) bool { return n.peers.HasReplicas() && n.orders.None(user) },
+		CancelRing:   n.cancelRing,
+		Remind:       n.remindOfRing,
+		Recovered:    func(t *protocol.Terms, age time.Duration) { n.users.CheckRecovered(n.running, t, age) },
+		Seated:       func(d facts.Device) { n.drafts.Changed(d) },
+		Limits:       func(user invitation.User) []call.StandingLimit { return n.orders.LimitsOf(user) },
+		HasAllOrders: func() bool { return n.peers.HasReplicas() && n.orders.Loaded() },
+		SendsOrders:  func() bool { return n.peers.AllSupport(cluster.FeatureStandingOrders) },
 	}
 	if n.config.LiveKit != nil {
 		options.Room = func(name string, user invitation.User, profile invitation.Profile) *invitation.Room {

@@ -67,7 +67,7 @@ func welcomeMessage(f ServerFrame) *clientpb.Welcome {
 	m := &clientpb.Welcome{
 		Stamp: f.Down.Welcome.Stamp, Tell: f.Down.Welcome.Tell, ServerTimeMs: unixMilliseconds(f.Time),
 		CallGraceMs: milliseconds(f.Down.Welcome.CallGrace), MaxAbsenceMs: milliseconds(f.Down.Welcome.MaxAbsence),
-		MaxMembers: uint32(f.Down.Welcome.MaxMembers), Adds: f.Down.Welcome.Adds,
+		MaxMembers: uint32(f.Down.Welcome.MaxMembers), Adds: f.Down.Welcome.Adds, TookLegs: f.Down.Welcome.TookLegs,
 	}
 	if f.Info == nil {
 		return m
@@ -197,6 +197,7 @@ func welcomeFrame(m *clientpb.Welcome) ServerFrame {
 		Down: protocol.Down{Welcome: &protocol.Welcome{
 			Stamp: m.GetStamp(), Tell: m.GetTell(), CallGrace: duration(m.GetCallGraceMs()),
 			MaxAbsence: duration(m.GetMaxAbsenceMs()), MaxMembers: int(m.GetMaxMembers()), Adds: m.GetAdds(),
+			TookLegs: m.GetTookLegs(),
 		}},
 		Info: &Info{
 			Version:      m.GetVersion(),

@@ -15,7 +15,7 @@ type ClientFrame struct {
 	Up    protocol.Up
 	Ping  *uint64 // to be answered with a pong of the same number
 	Renew *string // a new token for the connection
-	Hurry bool    // the device has become active while its login waits
+	Hurry bool    // while its login waits, the device has become active or a leg has changed
 
 	Request *Request
 }
@@ -33,6 +33,8 @@ type Login struct {
 	Waits  bool // the device understands Queued frames
 	InCall bool // the device claims to have an answered call
 	Active bool // the device claims to have an unanswered request or a live invitation
+	// Legs are the device's calls in progress. They count only with Waits, because a Hurry must be able to withdraw them.
+	Legs []*protocol.Leg
 }
 
 // Takes says which optional frames a device can read.

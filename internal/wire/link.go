@@ -41,8 +41,9 @@ type QueueLink interface {
 
 // QueueReceiver has the methods that a [QueueLink] calls on its [Receiver].
 type QueueReceiver interface {
-	// ClaimPlace sets the fields of a login from which the node chooses its place in the queue.
-	ClaimPlace(login *Login)
+	// CompleteLogin sets the fields of a login from which the node chooses its place in the queue, and the legs. Call it
+	// right before the login is sent.
+	CompleteLogin(login *Login)
 	// ReceiveQueued handles a Queued frame.
 	ReceiveQueued()
 }

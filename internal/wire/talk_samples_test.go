@@ -41,6 +41,13 @@ func init() {
 			ID: sampleID, LegID: 4_000_000_000, Side: invitation.Callee, Peer: "alice", PeerDevice: "phone",
 			PeerSeen: true, Answered: true, Busy: true, Talk: sampleEnd.Talk, End: sampleEnd,
 		}}),
+		"client_login_legs": {Login: &wire.Login{
+			Login:      invitation.Login{User: "alice", Device: "phone", Resume: true, Stamp: 7},
+			MinVersion: 1, MaxVersion: 1, Waits: true, InCall: true,
+			Legs: []*protocol.Leg{{
+				ID: sampleID, LegID: 7, Side: invitation.Caller, Peer: "bob", Answered: true, Talk: time.Minute,
+			}},
+		}},
 		"client_leg_takes_early_offer": talkUp(protocol.Talk{Leg: &protocol.Leg{
 			ID: sampleID, LegID: 8, Side: invitation.Callee, Peer: "alice", TakesEarlyOffer: true,
 		}}),
@@ -57,6 +64,11 @@ func init() {
 		"server_welcome_calls": {
 			Down: protocol.Down{Welcome: &protocol.Welcome{Stamp: 7, CallGrace: invitation.DefaultCallGrace}},
 			Info: &wire.Info{Version: 1, User: "alice", MaxMessage: invitation.MaxMessage},
+			Time: sampleTime,
+		},
+		"server_welcome_took_legs": {
+			Down: protocol.Down{Welcome: &protocol.Welcome{Stamp: 7, TookLegs: true}},
+			Info: &wire.Info{Version: 1, User: "alice"},
 			Time: sampleTime,
 		},
 		"server_leg": talkDown(protocol.Talk{View: &protocol.LegView{

@@ -172,6 +172,9 @@ func loginFrame(m *clientpb.Login) (ClientFrame, error) {
 	if len(m.GetWords()) > invitation.MaxLoginWords {
 		return ClientFrame{}, badFrame("login with %d words; at most %d", len(m.GetWords()), invitation.MaxLoginWords)
 	}
+	if len(m.GetLegs()) > protocol.MaxLoginLegs {
+		return ClientFrame{}, badFrame("login with %d legs; at most %d", len(m.GetLegs()), protocol.MaxLoginLegs)
+	}
 	login := &Login{
 		Login: invitation.Login{
 			User:   invitation.User(m.GetUser()),
@@ -204,6 +207,13 @@ func loginFrame(m *clientpb.Login) (ClientFrame, error) {
 			return ClientFrame{}, err
 		}
 		login.Words = append(login.Words, word)
+	}
+	for _, l := range m.GetLegs() {
+		leg, err := parseLeg(l)
+		if err != nil {
+			return ClientFrame{}, err
+		}
+		login.Legs = append(login.Legs, leg)
 	}
 	return ClientFrame{Login: login}, nil
 }
@@ -352,6 +362,9 @@ func loginMessage(l *Login) (*clientpb.Login, error) {
 			return nil, err
 		}
 		m.Words = append(m.Words, word)
+	}
+	for _, leg := range l.Legs {
+		m.Legs = append(m.Legs, legMessage(leg))
 	}
 	return m, nil
 }

@@ -1669,7 +1669,9 @@ type Login struct {
 	// With waits: the device has an answered call. This gives it the best place in the queue.
 	InCall bool `protobuf:"varint,21,opt,name=in_call,json=inCall,proto3" json:"in_call,omitempty"`
 	// With waits: the device has an unanswered request or a live invitation, so it goes before idle devices.
-	Active        bool `protobuf:"varint,22,opt,name=active,proto3" json:"active,omitempty"`
+	Active bool `protobuf:"varint,22,opt,name=active,proto3" json:"active,omitempty"`
+	// With resume and waits: at most four answered legs that have not ended. See took_legs of Welcome.
+	Legs          []*Leg `protobuf:"bytes,23,rep,name=legs,proto3" json:"legs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1851,6 +1853,13 @@ func (x *Login) GetActive() bool {
 	return false
 }
 
+func (x *Login) GetLegs() []*Leg {
+	if x != nil {
+		return x.Legs
+	}
+	return nil
+}
+
 // Queued says that the Login waits in the node's queue. The device then waits another 10 s for the Welcome or the next
 // Queued. Only a device whose Login has waits receives it.
 type Queued struct {
@@ -1889,8 +1898,9 @@ func (*Queued) Descriptor() ([]byte, []int) {
 	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{3}
 }
 
-// Hurry says that the device has become active since its Login (see Login.active). It has no answer. Send it only after
-// a Queued on the same connection, because an older node does not know it.
+// Hurry says that the device has become active since its Login (see Login.active), or that one of the Login's legs has
+// changed. The node then ignores those legs. Hurry has no answer. Send it only after a Queued on the same connection,
+// because an older node does not know it.
 type Hurry struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -2193,7 +2203,9 @@ type Welcome struct {
 	// The node reads more_texts of a CallMessage. Other nodes ignore that field.
 	TakesBundles bool `protobuf:"varint,28,opt,name=takes_bundles,json=takesBundles,proto3" json:"takes_bundles,omitempty"`
 	// The node follows takes_ice of the Login. It does not if it has to ask a back end for the servers.
-	IceWithRings  bool `protobuf:"varint,29,opt,name=ice_with_rings,json=iceWithRings,proto3" json:"ice_with_rings,omitempty"`
+	IceWithRings bool `protobuf:"varint,29,opt,name=ice_with_rings,json=iceWithRings,proto3" json:"ice_with_rings,omitempty"`
+	// The node has taken the legs in the Login, so the device sends only those of them again that have changed since.
+	TookLegs      bool `protobuf:"varint,30,opt,name=took_legs,json=tookLegs,proto3" json:"took_legs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2420,6 +2432,13 @@ func (x *Welcome) GetTakesBundles() bool {
 func (x *Welcome) GetIceWithRings() bool {
 	if x != nil {
 		return x.IceWithRings
+	}
+	return false
+}
+
+func (x *Welcome) GetTookLegs() bool {
+	if x != nil {
+		return x.TookLegs
 	}
 	return false
 }
@@ -7837,7 +7856,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x03ice\x18\x15 \x01(\v2\x18.ringfleet.client.v1.IceH\x00R\x03ice\x12<\n" +
 	"\tadd_state\x18\x16 \x01(\v2\x1d.ringfleet.client.v1.AddStateH\x00R\baddState\x125\n" +
 	"\x06queued\x18\x17 \x01(\v2\x1b.ringfleet.client.v1.QueuedH\x00R\x06queuedB\a\n" +
-	"\x05frame\"\xf8\x04\n" +
+	"\x05frame\"\xa6\x05\n" +
 	"\x05Login\x12\x1f\n" +
 	"\vmin_version\x18\x01 \x01(\rR\n" +
 	"minVersion\x12\x1f\n" +
@@ -7863,7 +7882,8 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\ttakes_ice\x18\x12 \x01(\bR\btakesIce\x12\x14\n" +
 	"\x05waits\x18\x14 \x01(\bR\x05waits\x12\x17\n" +
 	"\ain_call\x18\x15 \x01(\bR\x06inCall\x12\x16\n" +
-	"\x06active\x18\x16 \x01(\bR\x06active\"\b\n" +
+	"\x06active\x18\x16 \x01(\bR\x06active\x12,\n" +
+	"\x04legs\x18\x17 \x03(\v2\x18.ringfleet.client.v1.LegR\x04legs\"\b\n" +
 	"\x06Queued\"\a\n" +
 	"\x05Hurry\"E\n" +
 	"\x04Busy\x12!\n" +
@@ -7879,7 +7899,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x05error\x18\x02 \x01(\x0e2+.ringfleet.client.v1.InvitationApiCallErrorR\x05error\x12$\n" +
 	"\x0eretry_after_ms\x18\x03 \x01(\rR\fretryAfterMs\x12!\n" +
 	"\fremaining_ms\x18\x04 \x01(\rR\vremainingMs\x12\x1a\n" +
-	"\bresponse\x18\x05 \x01(\tR\bresponse\"\xcb\a\n" +
+	"\bresponse\x18\x05 \x01(\tR\bresponse\"\xe8\a\n" +
 	"\aWelcome\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x14\n" +
@@ -7911,7 +7931,8 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x04adds\x18\x1a \x01(\bR\x04adds\x12#\n" +
 	"\rdeletes_calls\x18\x1b \x01(\bR\fdeletesCalls\x12#\n" +
 	"\rtakes_bundles\x18\x1c \x01(\bR\ftakesBundles\x12$\n" +
-	"\x0eice_with_rings\x18\x1d \x01(\bR\ficeWithRings\"\x1d\n" +
+	"\x0eice_with_rings\x18\x1d \x01(\bR\ficeWithRings\x12\x1b\n" +
+	"\ttook_legs\x18\x1e \x01(\bR\btookLegs\"\x1d\n" +
 	"\x05Renew\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\"\x85\x01\n" +
 	"\n" +
@@ -8641,83 +8662,84 @@ var file_ringfleet_client_v1_client_proto_depIdxs = []int32{
 	15,  // 47: ringfleet.client.v1.ServerFrame.queued:type_name -> ringfleet.client.v1.Queued
 	41,  // 48: ringfleet.client.v1.Login.words:type_name -> ringfleet.client.v1.Word
 	17,  // 49: ringfleet.client.v1.Login.busy:type_name -> ringfleet.client.v1.Busy
-	17,  // 50: ringfleet.client.v1.DoNotDisturb.set:type_name -> ringfleet.client.v1.Busy
-	4,   // 51: ringfleet.client.v1.DoNotDisturbState.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	34,  // 52: ringfleet.client.v1.Welcome.timers:type_name -> ringfleet.client.v1.Timers
-	65,  // 53: ringfleet.client.v1.Welcome.push_apps:type_name -> ringfleet.client.v1.PushApp
-	4,   // 54: ringfleet.client.v1.Presence.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	25,  // 55: ringfleet.client.v1.Presence.activities:type_name -> ringfleet.client.v1.UserActivity
-	4,   // 56: ringfleet.client.v1.Missed.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	28,  // 57: ringfleet.client.v1.Missed.calls:type_name -> ringfleet.client.v1.MissedCall
-	5,   // 58: ringfleet.client.v1.MissedCall.reason:type_name -> ringfleet.client.v1.Reason
-	76,  // 59: ringfleet.client.v1.MissedCall.members:type_name -> ringfleet.client.v1.CallMember
-	4,   // 60: ringfleet.client.v1.History.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	31,  // 61: ringfleet.client.v1.History.calls:type_name -> ringfleet.client.v1.PastCall
-	6,   // 62: ringfleet.client.v1.PastCall.side:type_name -> ringfleet.client.v1.Side
-	5,   // 63: ringfleet.client.v1.PastCall.reason:type_name -> ringfleet.client.v1.Reason
-	76,  // 64: ringfleet.client.v1.PastCall.members:type_name -> ringfleet.client.v1.CallMember
-	6,   // 65: ringfleet.client.v1.Retell.side:type_name -> ringfleet.client.v1.Side
-	34,  // 66: ringfleet.client.v1.Send.timers:type_name -> ringfleet.client.v1.Timers
-	36,  // 67: ringfleet.client.v1.Send.resumed:type_name -> ringfleet.client.v1.Resumed
-	0,   // 68: ringfleet.client.v1.Resumed.state:type_name -> ringfleet.client.v1.LocalInvitationState
-	43,  // 69: ringfleet.client.v1.Word.seen:type_name -> ringfleet.client.v1.Seen
-	45,  // 70: ringfleet.client.v1.Word.confirmed:type_name -> ringfleet.client.v1.Confirmed
-	46,  // 71: ringfleet.client.v1.Word.local_done:type_name -> ringfleet.client.v1.LocalDone
-	47,  // 72: ringfleet.client.v1.Word.remote_done:type_name -> ringfleet.client.v1.RemoteDone
-	42,  // 73: ringfleet.client.v1.Word.sent:type_name -> ringfleet.client.v1.Sent
-	44,  // 74: ringfleet.client.v1.Seen.accepting:type_name -> ringfleet.client.v1.Accepting
-	0,   // 75: ringfleet.client.v1.LocalDone.state:type_name -> ringfleet.client.v1.LocalInvitationState
-	1,   // 76: ringfleet.client.v1.RemoteDone.state:type_name -> ringfleet.client.v1.RemoteInvitationState
-	4,   // 77: ringfleet.client.v1.Answer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	54,  // 78: ringfleet.client.v1.Answer.local:type_name -> ringfleet.client.v1.LocalView
-	55,  // 79: ringfleet.client.v1.Answer.remote:type_name -> ringfleet.client.v1.RemoteView
-	52,  // 80: ringfleet.client.v1.Answer.address:type_name -> ringfleet.client.v1.Address
-	53,  // 81: ringfleet.client.v1.Address.callees:type_name -> ringfleet.client.v1.AddressCallee
-	0,   // 82: ringfleet.client.v1.LocalView.state:type_name -> ringfleet.client.v1.LocalInvitationState
-	2,   // 83: ringfleet.client.v1.LocalView.code:type_name -> ringfleet.client.v1.LocalInvitationError
-	5,   // 84: ringfleet.client.v1.LocalView.reason:type_name -> ringfleet.client.v1.Reason
-	1,   // 85: ringfleet.client.v1.RemoteView.state:type_name -> ringfleet.client.v1.RemoteInvitationState
-	3,   // 86: ringfleet.client.v1.RemoteView.code:type_name -> ringfleet.client.v1.RemoteInvitationError
-	5,   // 87: ringfleet.client.v1.RemoteView.reason:type_name -> ringfleet.client.v1.Reason
-	75,  // 88: ringfleet.client.v1.RemoteView.roster:type_name -> ringfleet.client.v1.Roster
-	6,   // 89: ringfleet.client.v1.Leg.side:type_name -> ringfleet.client.v1.Side
-	58,  // 90: ringfleet.client.v1.Leg.end:type_name -> ringfleet.client.v1.CallEnd
-	8,   // 91: ringfleet.client.v1.Leg.media:type_name -> ringfleet.client.v1.Media
-	79,  // 92: ringfleet.client.v1.Leg.group:type_name -> ringfleet.client.v1.LegGroup
-	10,  // 93: ringfleet.client.v1.Leg.microphone:type_name -> ringfleet.client.v1.Microphone
-	81,  // 94: ringfleet.client.v1.Leg.quality:type_name -> ringfleet.client.v1.Quality
-	11,  // 95: ringfleet.client.v1.Leg.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
-	7,   // 96: ringfleet.client.v1.CallEnd.reason:type_name -> ringfleet.client.v1.CallEndReason
-	6,   // 97: ringfleet.client.v1.CallEnd.by:type_name -> ringfleet.client.v1.Side
-	60,  // 98: ringfleet.client.v1.LegView.peers:type_name -> ringfleet.client.v1.PeerLeg
-	58,  // 99: ringfleet.client.v1.LegView.end:type_name -> ringfleet.client.v1.CallEnd
-	71,  // 100: ringfleet.client.v1.LegView.joined:type_name -> ringfleet.client.v1.OngoingCall
-	75,  // 101: ringfleet.client.v1.LegView.roster:type_name -> ringfleet.client.v1.Roster
-	80,  // 102: ringfleet.client.v1.LegView.room:type_name -> ringfleet.client.v1.Room
-	10,  // 103: ringfleet.client.v1.PeerLeg.microphone:type_name -> ringfleet.client.v1.Microphone
-	11,  // 104: ringfleet.client.v1.PeerLeg.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
-	4,   // 105: ringfleet.client.v1.MessageError.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	4,   // 106: ringfleet.client.v1.PushAnswer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	4,   // 107: ringfleet.client.v1.OngoingCalls.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	71,  // 108: ringfleet.client.v1.OngoingCalls.calls:type_name -> ringfleet.client.v1.OngoingCall
-	6,   // 109: ringfleet.client.v1.OngoingCall.side:type_name -> ringfleet.client.v1.Side
-	75,  // 110: ringfleet.client.v1.OngoingCall.roster:type_name -> ringfleet.client.v1.Roster
-	4,   // 111: ringfleet.client.v1.Ice.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	74,  // 112: ringfleet.client.v1.Ice.servers:type_name -> ringfleet.client.v1.IceServer
-	76,  // 113: ringfleet.client.v1.Roster.members:type_name -> ringfleet.client.v1.CallMember
-	9,   // 114: ringfleet.client.v1.CallMember.state:type_name -> ringfleet.client.v1.MemberState
-	10,  // 115: ringfleet.client.v1.CallMember.microphone:type_name -> ringfleet.client.v1.Microphone
-	11,  // 116: ringfleet.client.v1.CallMember.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
-	34,  // 117: ringfleet.client.v1.Add.timers:type_name -> ringfleet.client.v1.Timers
-	4,   // 118: ringfleet.client.v1.AddState.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	54,  // 119: ringfleet.client.v1.AddState.local:type_name -> ringfleet.client.v1.LocalView
-	10,  // 120: ringfleet.client.v1.Quality.microphone:type_name -> ringfleet.client.v1.Microphone
-	11,  // 121: ringfleet.client.v1.Quality.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
-	122, // [122:122] is the sub-list for method output_type
-	122, // [122:122] is the sub-list for method input_type
-	122, // [122:122] is the sub-list for extension type_name
-	122, // [122:122] is the sub-list for extension extendee
-	0,   // [0:122] is the sub-list for field type_name
+	57,  // 50: ringfleet.client.v1.Login.legs:type_name -> ringfleet.client.v1.Leg
+	17,  // 51: ringfleet.client.v1.DoNotDisturb.set:type_name -> ringfleet.client.v1.Busy
+	4,   // 52: ringfleet.client.v1.DoNotDisturbState.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	34,  // 53: ringfleet.client.v1.Welcome.timers:type_name -> ringfleet.client.v1.Timers
+	65,  // 54: ringfleet.client.v1.Welcome.push_apps:type_name -> ringfleet.client.v1.PushApp
+	4,   // 55: ringfleet.client.v1.Presence.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	25,  // 56: ringfleet.client.v1.Presence.activities:type_name -> ringfleet.client.v1.UserActivity
+	4,   // 57: ringfleet.client.v1.Missed.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	28,  // 58: ringfleet.client.v1.Missed.calls:type_name -> ringfleet.client.v1.MissedCall
+	5,   // 59: ringfleet.client.v1.MissedCall.reason:type_name -> ringfleet.client.v1.Reason
+	76,  // 60: ringfleet.client.v1.MissedCall.members:type_name -> ringfleet.client.v1.CallMember
+	4,   // 61: ringfleet.client.v1.History.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	31,  // 62: ringfleet.client.v1.History.calls:type_name -> ringfleet.client.v1.PastCall
+	6,   // 63: ringfleet.client.v1.PastCall.side:type_name -> ringfleet.client.v1.Side
+	5,   // 64: ringfleet.client.v1.PastCall.reason:type_name -> ringfleet.client.v1.Reason
+	76,  // 65: ringfleet.client.v1.PastCall.members:type_name -> ringfleet.client.v1.CallMember
+	6,   // 66: ringfleet.client.v1.Retell.side:type_name -> ringfleet.client.v1.Side
+	34,  // 67: ringfleet.client.v1.Send.timers:type_name -> ringfleet.client.v1.Timers
+	36,  // 68: ringfleet.client.v1.Send.resumed:type_name -> ringfleet.client.v1.Resumed
+	0,   // 69: ringfleet.client.v1.Resumed.state:type_name -> ringfleet.client.v1.LocalInvitationState
+	43,  // 70: ringfleet.client.v1.Word.seen:type_name -> ringfleet.client.v1.Seen
+	45,  // 71: ringfleet.client.v1.Word.confirmed:type_name -> ringfleet.client.v1.Confirmed
+	46,  // 72: ringfleet.client.v1.Word.local_done:type_name -> ringfleet.client.v1.LocalDone
+	47,  // 73: ringfleet.client.v1.Word.remote_done:type_name -> ringfleet.client.v1.RemoteDone
+	42,  // 74: ringfleet.client.v1.Word.sent:type_name -> ringfleet.client.v1.Sent
+	44,  // 75: ringfleet.client.v1.Seen.accepting:type_name -> ringfleet.client.v1.Accepting
+	0,   // 76: ringfleet.client.v1.LocalDone.state:type_name -> ringfleet.client.v1.LocalInvitationState
+	1,   // 77: ringfleet.client.v1.RemoteDone.state:type_name -> ringfleet.client.v1.RemoteInvitationState
+	4,   // 78: ringfleet.client.v1.Answer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	54,  // 79: ringfleet.client.v1.Answer.local:type_name -> ringfleet.client.v1.LocalView
+	55,  // 80: ringfleet.client.v1.Answer.remote:type_name -> ringfleet.client.v1.RemoteView
+	52,  // 81: ringfleet.client.v1.Answer.address:type_name -> ringfleet.client.v1.Address
+	53,  // 82: ringfleet.client.v1.Address.callees:type_name -> ringfleet.client.v1.AddressCallee
+	0,   // 83: ringfleet.client.v1.LocalView.state:type_name -> ringfleet.client.v1.LocalInvitationState
+	2,   // 84: ringfleet.client.v1.LocalView.code:type_name -> ringfleet.client.v1.LocalInvitationError
+	5,   // 85: ringfleet.client.v1.LocalView.reason:type_name -> ringfleet.client.v1.Reason
+	1,   // 86: ringfleet.client.v1.RemoteView.state:type_name -> ringfleet.client.v1.RemoteInvitationState
+	3,   // 87: ringfleet.client.v1.RemoteView.code:type_name -> ringfleet.client.v1.RemoteInvitationError
+	5,   // 88: ringfleet.client.v1.RemoteView.reason:type_name -> ringfleet.client.v1.Reason
+	75,  // 89: ringfleet.client.v1.RemoteView.roster:type_name -> ringfleet.client.v1.Roster
+	6,   // 90: ringfleet.client.v1.Leg.side:type_name -> ringfleet.client.v1.Side
+	58,  // 91: ringfleet.client.v1.Leg.end:type_name -> ringfleet.client.v1.CallEnd
+	8,   // 92: ringfleet.client.v1.Leg.media:type_name -> ringfleet.client.v1.Media
+	79,  // 93: ringfleet.client.v1.Leg.group:type_name -> ringfleet.client.v1.LegGroup
+	10,  // 94: ringfleet.client.v1.Leg.microphone:type_name -> ringfleet.client.v1.Microphone
+	81,  // 95: ringfleet.client.v1.Leg.quality:type_name -> ringfleet.client.v1.Quality
+	11,  // 96: ringfleet.client.v1.Leg.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
+	7,   // 97: ringfleet.client.v1.CallEnd.reason:type_name -> ringfleet.client.v1.CallEndReason
+	6,   // 98: ringfleet.client.v1.CallEnd.by:type_name -> ringfleet.client.v1.Side
+	60,  // 99: ringfleet.client.v1.LegView.peers:type_name -> ringfleet.client.v1.PeerLeg
+	58,  // 100: ringfleet.client.v1.LegView.end:type_name -> ringfleet.client.v1.CallEnd
+	71,  // 101: ringfleet.client.v1.LegView.joined:type_name -> ringfleet.client.v1.OngoingCall
+	75,  // 102: ringfleet.client.v1.LegView.roster:type_name -> ringfleet.client.v1.Roster
+	80,  // 103: ringfleet.client.v1.LegView.room:type_name -> ringfleet.client.v1.Room
+	10,  // 104: ringfleet.client.v1.PeerLeg.microphone:type_name -> ringfleet.client.v1.Microphone
+	11,  // 105: ringfleet.client.v1.PeerLeg.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
+	4,   // 106: ringfleet.client.v1.MessageError.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	4,   // 107: ringfleet.client.v1.PushAnswer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	4,   // 108: ringfleet.client.v1.OngoingCalls.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	71,  // 109: ringfleet.client.v1.OngoingCalls.calls:type_name -> ringfleet.client.v1.OngoingCall
+	6,   // 110: ringfleet.client.v1.OngoingCall.side:type_name -> ringfleet.client.v1.Side
+	75,  // 111: ringfleet.client.v1.OngoingCall.roster:type_name -> ringfleet.client.v1.Roster
+	4,   // 112: ringfleet.client.v1.Ice.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	74,  // 113: ringfleet.client.v1.Ice.servers:type_name -> ringfleet.client.v1.IceServer
+	76,  // 114: ringfleet.client.v1.Roster.members:type_name -> ringfleet.client.v1.CallMember
+	9,   // 115: ringfleet.client.v1.CallMember.state:type_name -> ringfleet.client.v1.MemberState
+	10,  // 116: ringfleet.client.v1.CallMember.microphone:type_name -> ringfleet.client.v1.Microphone
+	11,  // 117: ringfleet.client.v1.CallMember.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
+	34,  // 118: ringfleet.client.v1.Add.timers:type_name -> ringfleet.client.v1.Timers
+	4,   // 119: ringfleet.client.v1.AddState.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	54,  // 120: ringfleet.client.v1.AddState.local:type_name -> ringfleet.client.v1.LocalView
+	10,  // 121: ringfleet.client.v1.Quality.microphone:type_name -> ringfleet.client.v1.Microphone
+	11,  // 122: ringfleet.client.v1.Quality.microphone_silence:type_name -> ringfleet.client.v1.MicrophoneSilence
+	123, // [123:123] is the sub-list for method output_type
+	123, // [123:123] is the sub-list for method input_type
+	123, // [123:123] is the sub-list for extension type_name
+	123, // [123:123] is the sub-list for extension extendee
+	0,   // [0:123] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_client_v1_client_proto_init() }

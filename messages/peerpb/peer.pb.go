@@ -6401,7 +6401,9 @@ type Register struct {
 	// With busy_us: the user whose adds with consulted still ring.
 	BusyWith string `protobuf:"bytes,11,opt,name=busy_with,json=busyWith,proto3" json:"busy_with,omitempty"`
 	// With busy_us: the user stays busy while the sender's node renews this term of its Lease. 0: there is no lease.
-	LeaseTerm     uint32 `protobuf:"fixed32,12,opt,name=lease_term,json=leaseTerm,proto3" json:"lease_term,omitempty"`
+	LeaseTerm uint32 `protobuf:"fixed32,12,opt,name=lease_term,json=leaseTerm,proto3" json:"lease_term,omitempty"`
+	// The device has returned with a call, so its home wants the user's CallOrders, now and when further ones arrive.
+	WantsOrders   bool `protobuf:"varint,13,opt,name=wants_orders,json=wantsOrders,proto3" json:"wants_orders,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6518,6 +6520,13 @@ func (x *Register) GetLeaseTerm() uint32 {
 		return x.LeaseTerm
 	}
 	return 0
+}
+
+func (x *Register) GetWantsOrders() bool {
+	if x != nil {
+		return x.WantsOrders
+	}
+	return false
 }
 
 // Registered is what the directory sends to a home.
@@ -7115,6 +7124,7 @@ type CallEnvelope struct {
 	//	*CallEnvelope_Listing
 	//	*CallEnvelope_Claim
 	//	*CallEnvelope_Limit
+	//	*CallEnvelope_Orders
 	Message       isCallEnvelope_Message `protobuf_oneof:"message"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -7250,6 +7260,15 @@ func (x *CallEnvelope) GetLimit() *CallLimit {
 	return nil
 }
 
+func (x *CallEnvelope) GetOrders() *CallOrders {
+	if x != nil {
+		if x, ok := x.Message.(*CallEnvelope_Orders); ok {
+			return x.Orders
+		}
+	}
+	return nil
+}
+
 type isCallEnvelope_Message interface {
 	isCallEnvelope_Message()
 }
@@ -7289,6 +7308,11 @@ type CallEnvelope_Limit struct {
 	Limit *CallLimit `protobuf:"bytes,11,opt,name=limit,proto3,oneof"`
 }
 
+type CallEnvelope_Orders struct {
+	// Only if all members have the feature "standing orders".
+	Orders *CallOrders `protobuf:"bytes,12,opt,name=orders,proto3,oneof"`
+}
+
 func (*CallEnvelope_Sync) isCallEnvelope_Message() {}
 
 func (*CallEnvelope_Text) isCallEnvelope_Message() {}
@@ -7304,6 +7328,70 @@ func (*CallEnvelope_Listing) isCallEnvelope_Message() {}
 func (*CallEnvelope_Claim) isCallEnvelope_Message() {}
 
 func (*CallEnvelope_Limit) isCallEnvelope_Message() {}
+
+func (*CallEnvelope_Orders) isCallEnvelope_Message() {}
+
+// CallOrders are all recent orders of the back end for the calls of the sender's user. Their field user is empty.
+type CallOrders struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The call for which the user's home passes them on. Empty: the directory sends them to that home.
+	CallId        []byte           `protobuf:"bytes,1,opt,name=call_id,json=callId,proto3" json:"call_id,omitempty"`
+	Orders        []*StandingOrder `protobuf:"bytes,2,rep,name=orders,proto3" json:"orders,omitempty"`
+	Limits        []*StandingLimit `protobuf:"bytes,3,rep,name=limits,proto3" json:"limits,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CallOrders) Reset() {
+	*x = CallOrders{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[67]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallOrders) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallOrders) ProtoMessage() {}
+
+func (x *CallOrders) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[67]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallOrders.ProtoReflect.Descriptor instead.
+func (*CallOrders) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{67}
+}
+
+func (x *CallOrders) GetCallId() []byte {
+	if x != nil {
+		return x.CallId
+	}
+	return nil
+}
+
+func (x *CallOrders) GetOrders() []*StandingOrder {
+	if x != nil {
+		return x.Orders
+	}
+	return nil
+}
+
+func (x *CallOrders) GetLimits() []*StandingLimit {
+	if x != nil {
+		return x.Limits
+	}
+	return nil
+}
 
 // LegSync is the state of a leg, for the home of the other side.
 type LegSync struct {
@@ -7383,7 +7471,7 @@ type LegSync struct {
 
 func (x *LegSync) Reset() {
 	*x = LegSync{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[67]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7395,7 +7483,7 @@ func (x *LegSync) String() string {
 func (*LegSync) ProtoMessage() {}
 
 func (x *LegSync) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[67]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7408,7 +7496,7 @@ func (x *LegSync) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LegSync.ProtoReflect.Descriptor instead.
 func (*LegSync) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{67}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *LegSync) GetInvitationId() []byte {
@@ -7695,7 +7783,7 @@ type LegEnd struct {
 
 func (x *LegEnd) Reset() {
 	*x = LegEnd{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7707,7 +7795,7 @@ func (x *LegEnd) String() string {
 func (*LegEnd) ProtoMessage() {}
 
 func (x *LegEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[68]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7720,7 +7808,7 @@ func (x *LegEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LegEnd.ProtoReflect.Descriptor instead.
 func (*LegEnd) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{68}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *LegEnd) GetReason() uint32 {
@@ -7784,7 +7872,7 @@ type CallText struct {
 
 func (x *CallText) Reset() {
 	*x = CallText{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[69]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7796,7 +7884,7 @@ func (x *CallText) String() string {
 func (*CallText) ProtoMessage() {}
 
 func (x *CallText) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[69]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7809,7 +7897,7 @@ func (x *CallText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallText.ProtoReflect.Descriptor instead.
 func (*CallText) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{69}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *CallText) GetInvitationId() []byte {
@@ -7887,7 +7975,7 @@ type PeerText struct {
 
 func (x *PeerText) Reset() {
 	*x = PeerText{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[70]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7899,7 +7987,7 @@ func (x *PeerText) String() string {
 func (*PeerText) ProtoMessage() {}
 
 func (x *PeerText) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[70]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7912,7 +8000,7 @@ func (x *PeerText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerText.ProtoReflect.Descriptor instead.
 func (*PeerText) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{70}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *PeerText) GetStream() uint32 {
@@ -7948,7 +8036,7 @@ type PeerTextReceipt struct {
 
 func (x *PeerTextReceipt) Reset() {
 	*x = PeerTextReceipt{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[71]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7960,7 +8048,7 @@ func (x *PeerTextReceipt) String() string {
 func (*PeerTextReceipt) ProtoMessage() {}
 
 func (x *PeerTextReceipt) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[71]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7973,7 +8061,7 @@ func (x *PeerTextReceipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerTextReceipt.ProtoReflect.Descriptor instead.
 func (*PeerTextReceipt) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{71}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *PeerTextReceipt) GetStream() uint32 {
@@ -8041,7 +8129,7 @@ type DeviceCallsRequest struct {
 
 func (x *DeviceCallsRequest) Reset() {
 	*x = DeviceCallsRequest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[72]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8053,7 +8141,7 @@ func (x *DeviceCallsRequest) String() string {
 func (*DeviceCallsRequest) ProtoMessage() {}
 
 func (x *DeviceCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[72]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8066,7 +8154,7 @@ func (x *DeviceCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceCallsRequest.ProtoReflect.Descriptor instead.
 func (*DeviceCallsRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{72}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *DeviceCallsRequest) GetDevice() *DeviceName {
@@ -8219,7 +8307,7 @@ type StopInvitation struct {
 
 func (x *StopInvitation) Reset() {
 	*x = StopInvitation{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[73]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8231,7 +8319,7 @@ func (x *StopInvitation) String() string {
 func (*StopInvitation) ProtoMessage() {}
 
 func (x *StopInvitation) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[73]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8244,7 +8332,7 @@ func (x *StopInvitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopInvitation.ProtoReflect.Descriptor instead.
 func (*StopInvitation) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{73}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *StopInvitation) GetInvitationId() []byte {
@@ -8290,7 +8378,7 @@ type StoppedInvitation struct {
 
 func (x *StoppedInvitation) Reset() {
 	*x = StoppedInvitation{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[74]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8302,7 +8390,7 @@ func (x *StoppedInvitation) String() string {
 func (*StoppedInvitation) ProtoMessage() {}
 
 func (x *StoppedInvitation) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[74]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8315,7 +8403,7 @@ func (x *StoppedInvitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoppedInvitation.ProtoReflect.Descriptor instead.
 func (*StoppedInvitation) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{74}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *StoppedInvitation) GetFound() bool {
@@ -8355,7 +8443,7 @@ type EndQuery struct {
 
 func (x *EndQuery) Reset() {
 	*x = EndQuery{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[75]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8367,7 +8455,7 @@ func (x *EndQuery) String() string {
 func (*EndQuery) ProtoMessage() {}
 
 func (x *EndQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[75]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8380,7 +8468,7 @@ func (x *EndQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndQuery.ProtoReflect.Descriptor instead.
 func (*EndQuery) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{75}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *EndQuery) GetUser() string {
@@ -8435,7 +8523,7 @@ type FoundEnd struct {
 
 func (x *FoundEnd) Reset() {
 	*x = FoundEnd{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[76]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8447,7 +8535,7 @@ func (x *FoundEnd) String() string {
 func (*FoundEnd) ProtoMessage() {}
 
 func (x *FoundEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[76]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8460,7 +8548,7 @@ func (x *FoundEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundEnd.ProtoReflect.Descriptor instead.
 func (*FoundEnd) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{76}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *FoundEnd) GetFound() bool {
@@ -8515,7 +8603,7 @@ type RingReminder struct {
 
 func (x *RingReminder) Reset() {
 	*x = RingReminder{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[77]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8527,7 +8615,7 @@ func (x *RingReminder) String() string {
 func (*RingReminder) ProtoMessage() {}
 
 func (x *RingReminder) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[77]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8540,7 +8628,7 @@ func (x *RingReminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RingReminder.ProtoReflect.Descriptor instead.
 func (*RingReminder) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{77}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *RingReminder) GetRing() []byte {
@@ -8608,7 +8696,7 @@ type DeviceAdd struct {
 
 func (x *DeviceAdd) Reset() {
 	*x = DeviceAdd{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[78]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8620,7 +8708,7 @@ func (x *DeviceAdd) String() string {
 func (*DeviceAdd) ProtoMessage() {}
 
 func (x *DeviceAdd) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[78]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8633,7 +8721,7 @@ func (x *DeviceAdd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceAdd.ProtoReflect.Descriptor instead.
 func (*DeviceAdd) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{78}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *DeviceAdd) GetUser() string {
@@ -8796,7 +8884,7 @@ type PreparedAdd struct {
 
 func (x *PreparedAdd) Reset() {
 	*x = PreparedAdd{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[79]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8808,7 +8896,7 @@ func (x *PreparedAdd) String() string {
 func (*PreparedAdd) ProtoMessage() {}
 
 func (x *PreparedAdd) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[79]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8821,7 +8909,7 @@ func (x *PreparedAdd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreparedAdd.ProtoReflect.Descriptor instead.
 func (*PreparedAdd) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{79}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *PreparedAdd) GetCallGroup() []byte {
@@ -8850,14 +8938,16 @@ type StandingOrder struct {
 	LoggedOut bool   `protobuf:"varint,4,opt,name=logged_out,json=loggedOut,proto3" json:"logged_out,omitempty"`
 	Text      string `protobuf:"bytes,5,opt,name=text,proto3" json:"text,omitempty"`
 	// The time since the order.
-	AgeUs         int64 `protobuf:"varint,6,opt,name=age_us,json=ageUs,proto3" json:"age_us,omitempty"`
+	AgeUs int64 `protobuf:"varint,6,opt,name=age_us,json=ageUs,proto3" json:"age_us,omitempty"`
+	// Only in CallOrders: the highest login number of device that the order is for. 0: it is for all logins.
+	LastLogin     uint64 `protobuf:"varint,7,opt,name=last_login,json=lastLogin,proto3" json:"last_login,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StandingOrder) Reset() {
 	*x = StandingOrder{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[80]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8869,7 +8959,7 @@ func (x *StandingOrder) String() string {
 func (*StandingOrder) ProtoMessage() {}
 
 func (x *StandingOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[80]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8882,7 +8972,7 @@ func (x *StandingOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StandingOrder.ProtoReflect.Descriptor instead.
 func (*StandingOrder) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{80}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *StandingOrder) GetUser() string {
@@ -8923,6 +9013,13 @@ func (x *StandingOrder) GetText() string {
 func (x *StandingOrder) GetAgeUs() int64 {
 	if x != nil {
 		return x.AgeUs
+	}
+	return 0
+}
+
+func (x *StandingOrder) GetLastLogin() uint64 {
+	if x != nil {
+		return x.LastLogin
 	}
 	return 0
 }
@@ -8971,7 +9068,7 @@ type CallSeat struct {
 
 func (x *CallSeat) Reset() {
 	*x = CallSeat{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[81]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8983,7 +9080,7 @@ func (x *CallSeat) String() string {
 func (*CallSeat) ProtoMessage() {}
 
 func (x *CallSeat) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[81]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8996,7 +9093,7 @@ func (x *CallSeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallSeat.ProtoReflect.Descriptor instead.
 func (*CallSeat) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{81}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *CallSeat) GetDevice() string {
@@ -9202,7 +9299,7 @@ type StandingLimit struct {
 
 func (x *StandingLimit) Reset() {
 	*x = StandingLimit{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[82]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9214,7 +9311,7 @@ func (x *StandingLimit) String() string {
 func (*StandingLimit) ProtoMessage() {}
 
 func (x *StandingLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[82]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9227,7 +9324,7 @@ func (x *StandingLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StandingLimit.ProtoReflect.Descriptor instead.
 func (*StandingLimit) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{82}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *StandingLimit) GetUser() string {
@@ -9267,7 +9364,7 @@ type StandingLogout struct {
 
 func (x *StandingLogout) Reset() {
 	*x = StandingLogout{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[83]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9279,7 +9376,7 @@ func (x *StandingLogout) String() string {
 func (*StandingLogout) ProtoMessage() {}
 
 func (x *StandingLogout) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[83]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9292,7 +9389,7 @@ func (x *StandingLogout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StandingLogout.ProtoReflect.Descriptor instead.
 func (*StandingLogout) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{83}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *StandingLogout) GetUser() string {
@@ -9338,7 +9435,7 @@ type CallLimit struct {
 
 func (x *CallLimit) Reset() {
 	*x = CallLimit{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[84]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9350,7 +9447,7 @@ func (x *CallLimit) String() string {
 func (*CallLimit) ProtoMessage() {}
 
 func (x *CallLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[84]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9363,7 +9460,7 @@ func (x *CallLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallLimit.ProtoReflect.Descriptor instead.
 func (*CallLimit) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{84}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *CallLimit) GetCallId() []byte {
@@ -9403,7 +9500,7 @@ type CallOrder struct {
 
 func (x *CallOrder) Reset() {
 	*x = CallOrder{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[85]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9415,7 +9512,7 @@ func (x *CallOrder) String() string {
 func (*CallOrder) ProtoMessage() {}
 
 func (x *CallOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[85]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9428,7 +9525,7 @@ func (x *CallOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallOrder.ProtoReflect.Descriptor instead.
 func (*CallOrder) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{85}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *CallOrder) GetInvitationId() []byte {
@@ -9501,7 +9598,7 @@ type CallGroup struct {
 
 func (x *CallGroup) Reset() {
 	*x = CallGroup{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[86]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9513,7 +9610,7 @@ func (x *CallGroup) String() string {
 func (*CallGroup) ProtoMessage() {}
 
 func (x *CallGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[86]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9526,7 +9623,7 @@ func (x *CallGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallGroup.ProtoReflect.Descriptor instead.
 func (*CallGroup) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{86}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *CallGroup) GetCallId() []byte {
@@ -9679,7 +9776,7 @@ type CallMember struct {
 
 func (x *CallMember) Reset() {
 	*x = CallMember{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[87]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9691,7 +9788,7 @@ func (x *CallMember) String() string {
 func (*CallMember) ProtoMessage() {}
 
 func (x *CallMember) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[87]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9704,7 +9801,7 @@ func (x *CallMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallMember.ProtoReflect.Descriptor instead.
 func (*CallMember) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{87}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *CallMember) GetUser() string {
@@ -9901,7 +9998,7 @@ type CallTally struct {
 
 func (x *CallTally) Reset() {
 	*x = CallTally{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[88]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9913,7 +10010,7 @@ func (x *CallTally) String() string {
 func (*CallTally) ProtoMessage() {}
 
 func (x *CallTally) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[88]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9926,7 +10023,7 @@ func (x *CallTally) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallTally.ProtoReflect.Descriptor instead.
 func (*CallTally) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{88}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *CallTally) GetUntilUs() int64 {
@@ -9966,7 +10063,7 @@ type CallGuest struct {
 
 func (x *CallGuest) Reset() {
 	*x = CallGuest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[89]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9978,7 +10075,7 @@ func (x *CallGuest) String() string {
 func (*CallGuest) ProtoMessage() {}
 
 func (x *CallGuest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[89]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9991,7 +10088,7 @@ func (x *CallGuest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallGuest.ProtoReflect.Descriptor instead.
 func (*CallGuest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{89}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *CallGuest) GetUser() string {
@@ -10034,7 +10131,7 @@ type CallClaim struct {
 
 func (x *CallClaim) Reset() {
 	*x = CallClaim{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[90]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10046,7 +10143,7 @@ func (x *CallClaim) String() string {
 func (*CallClaim) ProtoMessage() {}
 
 func (x *CallClaim) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[90]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10059,7 +10156,7 @@ func (x *CallClaim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallClaim.ProtoReflect.Descriptor instead.
 func (*CallClaim) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{90}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *CallClaim) GetGroup() *CallGroup {
@@ -10089,7 +10186,7 @@ type ClaimQuery struct {
 
 func (x *ClaimQuery) Reset() {
 	*x = ClaimQuery{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[91]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10101,7 +10198,7 @@ func (x *ClaimQuery) String() string {
 func (*ClaimQuery) ProtoMessage() {}
 
 func (x *ClaimQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[91]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10114,7 +10211,7 @@ func (x *ClaimQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimQuery.ProtoReflect.Descriptor instead.
 func (*ClaimQuery) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{91}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *ClaimQuery) GetCallId() []byte {
@@ -10152,7 +10249,7 @@ type CallListing struct {
 
 func (x *CallListing) Reset() {
 	*x = CallListing{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[92]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10164,7 +10261,7 @@ func (x *CallListing) String() string {
 func (*CallListing) ProtoMessage() {}
 
 func (x *CallListing) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[92]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10177,7 +10274,7 @@ func (x *CallListing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallListing.ProtoReflect.Descriptor instead.
 func (*CallListing) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{92}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *CallListing) GetGroup() *CallGroup {
@@ -10736,7 +10833,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12-\n" +
 	"\x04node\x18\x02 \x01(\v2\x19.ringfleet.peer.v1.MemberR\x04node\x12\x12\n" +
 	"\x04lost\x18\x03 \x01(\bR\x04lost\x12\x14\n" +
-	"\x05empty\x18\x04 \x01(\bR\x05empty\"\xc9\x03\n" +
+	"\x05empty\x18\x04 \x01(\bR\x05empty\"\xec\x03\n" +
 	"\bRegister\x12.\n" +
 	"\x05place\x18\x01 \x01(\v2\x18.ringfleet.peer.v1.PlaceR\x05place\x12\x14\n" +
 	"\x05round\x18\x02 \x01(\x04R\x05round\x12&\n" +
@@ -10753,7 +10850,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"busyExcept\x12\x1b\n" +
 	"\tbusy_with\x18\v \x01(\tR\bbusyWith\x12\x1d\n" +
 	"\n" +
-	"lease_term\x18\f \x01(\aR\tleaseTermB\x0f\n" +
+	"lease_term\x18\f \x01(\aR\tleaseTerm\x12!\n" +
+	"\fwants_orders\x18\r \x01(\bR\vwantsOrdersB\x0f\n" +
 	"\r_connected_usB\v\n" +
 	"\t_login_usB\n" +
 	"\n" +
@@ -10825,7 +10923,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\banswerer\x18\x02 \x01(\tR\banswerer\x124\n" +
 	"\aoutcome\x18\x03 \x01(\x0e2\x1a.ringfleet.peer.v1.OutcomeR\aoutcome\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\rR\x06reason\x12\x17\n" +
-	"\agave_up\x18\x05 \x01(\bR\x06gaveUp\"\xf9\x04\n" +
+	"\agave_up\x18\x05 \x01(\bR\x06gaveUp\"\xb2\x05\n" +
 	"\fCallEnvelope\x122\n" +
 	"\x04from\x18\x01 \x01(\v2\x1e.ringfleet.peer.v1.HomeAddressR\x04from\x12.\n" +
 	"\x02to\x18\x02 \x01(\v2\x1e.ringfleet.peer.v1.HomeAddressR\x02to\x122\n" +
@@ -10838,8 +10936,14 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\alisting\x18\t \x01(\v2\x1e.ringfleet.peer.v1.CallListingH\x00R\alisting\x124\n" +
 	"\x05claim\x18\n" +
 	" \x01(\v2\x1c.ringfleet.peer.v1.CallClaimH\x00R\x05claim\x124\n" +
-	"\x05limit\x18\v \x01(\v2\x1c.ringfleet.peer.v1.CallLimitH\x00R\x05limitB\t\n" +
-	"\amessage\"\xa2\n" +
+	"\x05limit\x18\v \x01(\v2\x1c.ringfleet.peer.v1.CallLimitH\x00R\x05limit\x127\n" +
+	"\x06orders\x18\f \x01(\v2\x1d.ringfleet.peer.v1.CallOrdersH\x00R\x06ordersB\t\n" +
+	"\amessage\"\x99\x01\n" +
+	"\n" +
+	"CallOrders\x12\x17\n" +
+	"\acall_id\x18\x01 \x01(\fR\x06callId\x128\n" +
+	"\x06orders\x18\x02 \x03(\v2 .ringfleet.peer.v1.StandingOrderR\x06orders\x128\n" +
+	"\x06limits\x18\x03 \x03(\v2 .ringfleet.peer.v1.StandingLimitR\x06limits\"\xa2\n" +
 	"\n" +
 	"\aLegSync\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12+\n" +
@@ -11001,7 +11105,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\vPreparedAdd\x12\x1d\n" +
 	"\n" +
 	"call_group\x18\x01 \x01(\fR\tcallGroup\x12\x14\n" +
-	"\x05cause\x18\x02 \x01(\tR\x05cause\"\xaa\x01\n" +
+	"\x05cause\x18\x02 \x01(\tR\x05cause\"\xc9\x01\n" +
 	"\rStandingOrder\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12#\n" +
@@ -11009,7 +11113,9 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\n" +
 	"logged_out\x18\x04 \x01(\bR\tloggedOut\x12\x12\n" +
 	"\x04text\x18\x05 \x01(\tR\x04text\x12\x15\n" +
-	"\x06age_us\x18\x06 \x01(\x03R\x05ageUs\"\xcf\x05\n" +
+	"\x06age_us\x18\x06 \x01(\x03R\x05ageUs\x12\x1d\n" +
+	"\n" +
+	"last_login\x18\a \x01(\x04R\tlastLogin\"\xcf\x05\n" +
 	"\bCallSeat\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x15\n" +
 	"\x06leg_id\x18\x02 \x01(\rR\x05legId\x12\x12\n" +
@@ -11237,7 +11343,7 @@ func file_ringfleet_peer_v1_peer_proto_rawDescGZIP() []byte {
 }
 
 var file_ringfleet_peer_v1_peer_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
-var file_ringfleet_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 93)
+var file_ringfleet_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 94)
 var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(Kind)(0),                  // 0: ringfleet.peer.v1.Kind
 	(LocalState)(0),            // 1: ringfleet.peer.v1.LocalState
@@ -11317,32 +11423,33 @@ var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(*Recipient)(nil),          // 75: ringfleet.peer.v1.Recipient
 	(*Decision)(nil),           // 76: ringfleet.peer.v1.Decision
 	(*CallEnvelope)(nil),       // 77: ringfleet.peer.v1.CallEnvelope
-	(*LegSync)(nil),            // 78: ringfleet.peer.v1.LegSync
-	(*LegEnd)(nil),             // 79: ringfleet.peer.v1.LegEnd
-	(*CallText)(nil),           // 80: ringfleet.peer.v1.CallText
-	(*PeerText)(nil),           // 81: ringfleet.peer.v1.PeerText
-	(*PeerTextReceipt)(nil),    // 82: ringfleet.peer.v1.PeerTextReceipt
-	(*DeviceCallsRequest)(nil), // 83: ringfleet.peer.v1.DeviceCallsRequest
-	(*StopInvitation)(nil),     // 84: ringfleet.peer.v1.StopInvitation
-	(*StoppedInvitation)(nil),  // 85: ringfleet.peer.v1.StoppedInvitation
-	(*EndQuery)(nil),           // 86: ringfleet.peer.v1.EndQuery
-	(*FoundEnd)(nil),           // 87: ringfleet.peer.v1.FoundEnd
-	(*RingReminder)(nil),       // 88: ringfleet.peer.v1.RingReminder
-	(*DeviceAdd)(nil),          // 89: ringfleet.peer.v1.DeviceAdd
-	(*PreparedAdd)(nil),        // 90: ringfleet.peer.v1.PreparedAdd
-	(*StandingOrder)(nil),      // 91: ringfleet.peer.v1.StandingOrder
-	(*CallSeat)(nil),           // 92: ringfleet.peer.v1.CallSeat
-	(*StandingLimit)(nil),      // 93: ringfleet.peer.v1.StandingLimit
-	(*StandingLogout)(nil),     // 94: ringfleet.peer.v1.StandingLogout
-	(*CallLimit)(nil),          // 95: ringfleet.peer.v1.CallLimit
-	(*CallOrder)(nil),          // 96: ringfleet.peer.v1.CallOrder
-	(*CallGroup)(nil),          // 97: ringfleet.peer.v1.CallGroup
-	(*CallMember)(nil),         // 98: ringfleet.peer.v1.CallMember
-	(*CallTally)(nil),          // 99: ringfleet.peer.v1.CallTally
-	(*CallGuest)(nil),          // 100: ringfleet.peer.v1.CallGuest
-	(*CallClaim)(nil),          // 101: ringfleet.peer.v1.CallClaim
-	(*ClaimQuery)(nil),         // 102: ringfleet.peer.v1.ClaimQuery
-	(*CallListing)(nil),        // 103: ringfleet.peer.v1.CallListing
+	(*CallOrders)(nil),         // 78: ringfleet.peer.v1.CallOrders
+	(*LegSync)(nil),            // 79: ringfleet.peer.v1.LegSync
+	(*LegEnd)(nil),             // 80: ringfleet.peer.v1.LegEnd
+	(*CallText)(nil),           // 81: ringfleet.peer.v1.CallText
+	(*PeerText)(nil),           // 82: ringfleet.peer.v1.PeerText
+	(*PeerTextReceipt)(nil),    // 83: ringfleet.peer.v1.PeerTextReceipt
+	(*DeviceCallsRequest)(nil), // 84: ringfleet.peer.v1.DeviceCallsRequest
+	(*StopInvitation)(nil),     // 85: ringfleet.peer.v1.StopInvitation
+	(*StoppedInvitation)(nil),  // 86: ringfleet.peer.v1.StoppedInvitation
+	(*EndQuery)(nil),           // 87: ringfleet.peer.v1.EndQuery
+	(*FoundEnd)(nil),           // 88: ringfleet.peer.v1.FoundEnd
+	(*RingReminder)(nil),       // 89: ringfleet.peer.v1.RingReminder
+	(*DeviceAdd)(nil),          // 90: ringfleet.peer.v1.DeviceAdd
+	(*PreparedAdd)(nil),        // 91: ringfleet.peer.v1.PreparedAdd
+	(*StandingOrder)(nil),      // 92: ringfleet.peer.v1.StandingOrder
+	(*CallSeat)(nil),           // 93: ringfleet.peer.v1.CallSeat
+	(*StandingLimit)(nil),      // 94: ringfleet.peer.v1.StandingLimit
+	(*StandingLogout)(nil),     // 95: ringfleet.peer.v1.StandingLogout
+	(*CallLimit)(nil),          // 96: ringfleet.peer.v1.CallLimit
+	(*CallOrder)(nil),          // 97: ringfleet.peer.v1.CallOrder
+	(*CallGroup)(nil),          // 98: ringfleet.peer.v1.CallGroup
+	(*CallMember)(nil),         // 99: ringfleet.peer.v1.CallMember
+	(*CallTally)(nil),          // 100: ringfleet.peer.v1.CallTally
+	(*CallGuest)(nil),          // 101: ringfleet.peer.v1.CallGuest
+	(*CallClaim)(nil),          // 102: ringfleet.peer.v1.CallClaim
+	(*ClaimQuery)(nil),         // 103: ringfleet.peer.v1.ClaimQuery
+	(*CallListing)(nil),        // 104: ringfleet.peer.v1.CallListing
 }
 var file_ringfleet_peer_v1_peer_proto_depIdxs = []int32{
 	0,   // 0: ringfleet.peer.v1.Envelope.kind:type_name -> ringfleet.peer.v1.Kind
@@ -11376,7 +11483,7 @@ var file_ringfleet_peer_v1_peer_proto_depIdxs = []int32{
 	2,   // 28: ringfleet.peer.v1.Event.remote:type_name -> ringfleet.peer.v1.RemoteState
 	5,   // 29: ringfleet.peer.v1.Event.outcome:type_name -> ringfleet.peer.v1.Outcome
 	1,   // 30: ringfleet.peer.v1.Event.local:type_name -> ringfleet.peer.v1.LocalState
-	79,  // 31: ringfleet.peer.v1.Event.call_end:type_name -> ringfleet.peer.v1.LegEnd
+	80,  // 31: ringfleet.peer.v1.Event.call_end:type_name -> ringfleet.peer.v1.LegEnd
 	52,  // 32: ringfleet.peer.v1.Event.group_call:type_name -> ringfleet.peer.v1.EventCall
 	53,  // 33: ringfleet.peer.v1.Event.member:type_name -> ringfleet.peer.v1.EventMember
 	51,  // 34: ringfleet.peer.v1.Event.callees:type_name -> ringfleet.peer.v1.EventCallee
@@ -11416,39 +11523,42 @@ var file_ringfleet_peer_v1_peer_proto_depIdxs = []int32{
 	67,  // 68: ringfleet.peer.v1.CallEnvelope.from:type_name -> ringfleet.peer.v1.HomeAddress
 	67,  // 69: ringfleet.peer.v1.CallEnvelope.to:type_name -> ringfleet.peer.v1.HomeAddress
 	10,  // 70: ringfleet.peer.v1.CallEnvelope.route:type_name -> ringfleet.peer.v1.HomeRoute
-	78,  // 71: ringfleet.peer.v1.CallEnvelope.sync:type_name -> ringfleet.peer.v1.LegSync
-	80,  // 72: ringfleet.peer.v1.CallEnvelope.text:type_name -> ringfleet.peer.v1.CallText
-	81,  // 73: ringfleet.peer.v1.CallEnvelope.peer_text:type_name -> ringfleet.peer.v1.PeerText
-	82,  // 74: ringfleet.peer.v1.CallEnvelope.peer_receipt:type_name -> ringfleet.peer.v1.PeerTextReceipt
-	96,  // 75: ringfleet.peer.v1.CallEnvelope.order:type_name -> ringfleet.peer.v1.CallOrder
-	103, // 76: ringfleet.peer.v1.CallEnvelope.listing:type_name -> ringfleet.peer.v1.CallListing
-	101, // 77: ringfleet.peer.v1.CallEnvelope.claim:type_name -> ringfleet.peer.v1.CallClaim
-	95,  // 78: ringfleet.peer.v1.CallEnvelope.limit:type_name -> ringfleet.peer.v1.CallLimit
-	6,   // 79: ringfleet.peer.v1.LegSync.side:type_name -> ringfleet.peer.v1.Side
-	79,  // 80: ringfleet.peer.v1.LegSync.end:type_name -> ringfleet.peer.v1.LegEnd
-	92,  // 81: ringfleet.peer.v1.LegSync.own:type_name -> ringfleet.peer.v1.CallSeat
-	92,  // 82: ringfleet.peer.v1.LegSync.yours:type_name -> ringfleet.peer.v1.CallSeat
-	97,  // 83: ringfleet.peer.v1.LegSync.group:type_name -> ringfleet.peer.v1.CallGroup
-	100, // 84: ringfleet.peer.v1.LegSync.guests:type_name -> ringfleet.peer.v1.CallGuest
-	79,  // 85: ringfleet.peer.v1.LegSync.your_end:type_name -> ringfleet.peer.v1.LegEnd
-	21,  // 86: ringfleet.peer.v1.LegSync.direction:type_name -> ringfleet.peer.v1.Direction
-	6,   // 87: ringfleet.peer.v1.LegEnd.by:type_name -> ringfleet.peer.v1.Side
-	69,  // 88: ringfleet.peer.v1.DeviceCallsRequest.device:type_name -> ringfleet.peer.v1.DeviceName
-	23,  // 89: ringfleet.peer.v1.DeviceCallsRequest.adder:type_name -> ringfleet.peer.v1.Adder
-	23,  // 90: ringfleet.peer.v1.DeviceAdd.adder:type_name -> ringfleet.peer.v1.Adder
-	95,  // 91: ringfleet.peer.v1.StandingLimit.limit:type_name -> ringfleet.peer.v1.CallLimit
-	79,  // 92: ringfleet.peer.v1.CallOrder.end:type_name -> ringfleet.peer.v1.LegEnd
-	98,  // 93: ringfleet.peer.v1.CallGroup.members:type_name -> ringfleet.peer.v1.CallMember
-	99,  // 94: ringfleet.peer.v1.CallGroup.earlier:type_name -> ringfleet.peer.v1.CallTally
-	99,  // 95: ringfleet.peer.v1.CallMember.earlier:type_name -> ringfleet.peer.v1.CallTally
-	79,  // 96: ringfleet.peer.v1.CallMember.end:type_name -> ringfleet.peer.v1.LegEnd
-	97,  // 97: ringfleet.peer.v1.CallClaim.group:type_name -> ringfleet.peer.v1.CallGroup
-	97,  // 98: ringfleet.peer.v1.CallListing.group:type_name -> ringfleet.peer.v1.CallGroup
-	99,  // [99:99] is the sub-list for method output_type
-	99,  // [99:99] is the sub-list for method input_type
-	99,  // [99:99] is the sub-list for extension type_name
-	99,  // [99:99] is the sub-list for extension extendee
-	0,   // [0:99] is the sub-list for field type_name
+	79,  // 71: ringfleet.peer.v1.CallEnvelope.sync:type_name -> ringfleet.peer.v1.LegSync
+	81,  // 72: ringfleet.peer.v1.CallEnvelope.text:type_name -> ringfleet.peer.v1.CallText
+	82,  // 73: ringfleet.peer.v1.CallEnvelope.peer_text:type_name -> ringfleet.peer.v1.PeerText
+	83,  // 74: ringfleet.peer.v1.CallEnvelope.peer_receipt:type_name -> ringfleet.peer.v1.PeerTextReceipt
+	97,  // 75: ringfleet.peer.v1.CallEnvelope.order:type_name -> ringfleet.peer.v1.CallOrder
+	104, // 76: ringfleet.peer.v1.CallEnvelope.listing:type_name -> ringfleet.peer.v1.CallListing
+	102, // 77: ringfleet.peer.v1.CallEnvelope.claim:type_name -> ringfleet.peer.v1.CallClaim
+	96,  // 78: ringfleet.peer.v1.CallEnvelope.limit:type_name -> ringfleet.peer.v1.CallLimit
+	78,  // 79: ringfleet.peer.v1.CallEnvelope.orders:type_name -> ringfleet.peer.v1.CallOrders
+	92,  // 80: ringfleet.peer.v1.CallOrders.orders:type_name -> ringfleet.peer.v1.StandingOrder
+	94,  // 81: ringfleet.peer.v1.CallOrders.limits:type_name -> ringfleet.peer.v1.StandingLimit
+	6,   // 82: ringfleet.peer.v1.LegSync.side:type_name -> ringfleet.peer.v1.Side
+	80,  // 83: ringfleet.peer.v1.LegSync.end:type_name -> ringfleet.peer.v1.LegEnd
+	93,  // 84: ringfleet.peer.v1.LegSync.own:type_name -> ringfleet.peer.v1.CallSeat
+	93,  // 85: ringfleet.peer.v1.LegSync.yours:type_name -> ringfleet.peer.v1.CallSeat
+	98,  // 86: ringfleet.peer.v1.LegSync.group:type_name -> ringfleet.peer.v1.CallGroup
+	101, // 87: ringfleet.peer.v1.LegSync.guests:type_name -> ringfleet.peer.v1.CallGuest
+	80,  // 88: ringfleet.peer.v1.LegSync.your_end:type_name -> ringfleet.peer.v1.LegEnd
+	21,  // 89: ringfleet.peer.v1.LegSync.direction:type_name -> ringfleet.peer.v1.Direction
+	6,   // 90: ringfleet.peer.v1.LegEnd.by:type_name -> ringfleet.peer.v1.Side
+	69,  // 91: ringfleet.peer.v1.DeviceCallsRequest.device:type_name -> ringfleet.peer.v1.DeviceName
+	23,  // 92: ringfleet.peer.v1.DeviceCallsRequest.adder:type_name -> ringfleet.peer.v1.Adder
+	23,  // 93: ringfleet.peer.v1.DeviceAdd.adder:type_name -> ringfleet.peer.v1.Adder
+	96,  // 94: ringfleet.peer.v1.StandingLimit.limit:type_name -> ringfleet.peer.v1.CallLimit
+	80,  // 95: ringfleet.peer.v1.CallOrder.end:type_name -> ringfleet.peer.v1.LegEnd
+	99,  // 96: ringfleet.peer.v1.CallGroup.members:type_name -> ringfleet.peer.v1.CallMember
+	100, // 97: ringfleet.peer.v1.CallGroup.earlier:type_name -> ringfleet.peer.v1.CallTally
+	100, // 98: ringfleet.peer.v1.CallMember.earlier:type_name -> ringfleet.peer.v1.CallTally
+	80,  // 99: ringfleet.peer.v1.CallMember.end:type_name -> ringfleet.peer.v1.LegEnd
+	98,  // 100: ringfleet.peer.v1.CallClaim.group:type_name -> ringfleet.peer.v1.CallGroup
+	98,  // 101: ringfleet.peer.v1.CallListing.group:type_name -> ringfleet.peer.v1.CallGroup
+	102, // [102:102] is the sub-list for method output_type
+	102, // [102:102] is the sub-list for method input_type
+	102, // [102:102] is the sub-list for extension type_name
+	102, // [102:102] is the sub-list for extension extendee
+	0,   // [0:102] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_peer_v1_peer_proto_init() }
@@ -11485,15 +11595,16 @@ func file_ringfleet_peer_v1_peer_proto_init() {
 		(*CallEnvelope_Listing)(nil),
 		(*CallEnvelope_Claim)(nil),
 		(*CallEnvelope_Limit)(nil),
+		(*CallEnvelope_Orders)(nil),
 	}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[67].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[68].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringfleet_peer_v1_peer_proto_rawDesc), len(file_ringfleet_peer_v1_peer_proto_rawDesc)),
 			NumEnums:      11,
-			NumMessages:   93,
+			NumMessages:   94,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -324,14 +324,14 @@ func (c *cluster) talking() (alice, bob *device) {
 }
 
 // connect resumes the login on a node. The earlier node does not notice the end of its connection.
-func (d *device) connect(node int) {
+func (d *device) connect(node int, legs ...*protocol.Leg) {
 	c := d.cluster
 	c.conns++
 	d.node, d.conn, d.frames = c.nodes[node], c.conns, nil
 	login := &invitation.Login{
 		User: d.User, Device: d.Name, Resume: d.stamp != 0, Stamp: d.stamp, Groups: c.groups, Words: d.words,
 	}
-	d.node.do(func() { d.node.Connect(d.Device, d.node.WallClock(), d.conn, 0, login) })
+	d.node.do(func() { d.node.Connect(d.Device, d.node.WallClock(), d.conn, 0, login, legs...) })
 }
 
 func (d *device) disconnect() { d.node.do(func() { d.node.Disconnect(d.Device, d.conn) }) }

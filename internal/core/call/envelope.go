@@ -12,20 +12,21 @@ import (
 
 // Envelope is a message between the homes of two devices. It may be lost, duplicated, delayed and reordered, and it
 // does not change after it was sent. It has durations instead of times, so the clocks of nodes need not agree. One of
-// the last eight fields is set.
+// the last nine fields is set.
 type Envelope struct {
 	From  facts.Address
 	To    facts.Address // with the route Lookup and without a device name: all devices of the user
 	Route facts.Route
 
-	Sync    *Sync
-	Text    *Text
-	Peer    *PeerText
-	Receipt *Receipt
-	Order   *Ordered
-	Listing *Listing
-	Claim   *Claim
-	Limit   *OrderedLimit
+	Sync     *Sync
+	Text     *Text
+	Peer     *PeerText
+	Receipt  *Receipt
+	Order    *Ordered
+	Listing  *Listing
+	Claim    *Claim
+	Limit    *OrderedLimit
+	Standing *StandingOrders
 }
 
 // Version orders the states of a leg: by the device's connection, then by the changes that the home has made.

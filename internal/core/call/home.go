@@ -43,6 +43,7 @@ type Counts struct {
 	Callers, Callees int32 // answered, by the device's side
 	Busy             int32 // answered, and the user is busy
 	Accepting        int32 // not answered yet, and the user is busy
+	Returned         int32 // answered, and the device has brought it on a new connection
 	Share            int32 // answered, and no other leg of the cluster counts the call
 	Present          int32 // answered, and no other leg of this node counts the call
 }
@@ -53,6 +54,19 @@ func (c Counts) Seats() int32 { return c.Callers + c.Callees }
 // New returns the calls of a device that has none.
 func New(s *Step) *Home {
 	return &Home{session: s.Home.Session(), view: s.View, pausedAt: s.PausedAt, grace: s.Config.Grace}
+}
+
+// Connected follows [home.Home.Connect] in the same step. legs have come with the login, and may be empty.
+func (h *Home) Connected(s *Step, conn uint64, legs []*protocol.Leg) {
+	h.follow(s)
+	accepted := conn == h.session.Conn && !h.session.LoggedOut
+	if accepted && len(legs) > 0 {
+		s.Out[s.welcomeIndex()].ToDevice.Welcome.TookLegs = true
+		for _, r := range legs {
+			h.report(s, r)
+		}
+	}
+	h.finish(s)
 }
 
 // FromDevice handles a message from the device on a connection. The gateway has checked its text, and the permission
@@ -93,6 +107,10 @@ func (h *Home) Receive(s *Step, e *Envelope) {
 		h.receiveOrder(s, e)
 	case e.Limit != nil:
 		h.receiveLimit(s, e.Limit)
+	case e.Standing != nil && e.Standing.ID.IsZero():
+		h.passOnOrders(s, e.Standing)
+	case e.Standing != nil:
+		h.applyOrders(s, e)
 	case e.Listing != nil:
 		h.receiveListing(s, e.Listing)
 	case e.Claim != nil:
@@ -325,6 +343,7 @@ func (h *Home) count(s *Step, l *leg, now Counts) {
 	h.counts.Callees += now.Callees - l.counted.Callees
 	h.counts.Share += now.Share - l.counted.Share
 	h.counts.Present += now.Present - l.counted.Present
+	h.counts.Returned += now.Returned - l.counted.Returned
 	h.counts.Busy += now.Busy - l.counted.Busy
 	h.counts.Accepting += now.Accepting - l.counted.Accepting
 	l.counted = now
@@ -346,6 +365,7 @@ func (h *Home) finish(s *Step) {
 	h.dropGreetings(s)
 	h.inbox.expire(s.Now)
 	h.updateBusy(s)
+	s.Home.WantOrders(s.Step, h.counts.Returned > 0)
 }
 
 // Deadline returns when to call Update; 0: never.

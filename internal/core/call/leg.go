@@ -307,6 +307,9 @@ func (l *leg) counts(s *Step) (c Counts) {
 	case l.stage.seated():
 		c.Callees = 1
 	}
+	if l.stage.seated() && l.link.cameBack {
+		c.Returned = 1
+	}
 	if l.stage.seated() && l.countsForCluster() {
 		c.Share = 1
 	}

@@ -14,8 +14,9 @@ import (
 
 // The back end ends a call at the home of a device. If that home was lost, the call may go on with its media, and the
 // device brings it back with a ticket. So the user's part of the directory also remembers the order. The other side's
-// home asks the directory while the device is missing and whenever it has a new home, and gets the order in return.
-// Usually that new home makes the questions needless (order_check.go).
+// home applies it, because that home knows the age of the call without trusting the device. It gets the order when it
+// searches for the missing device, or from the device's new home (order_check.go). If that home brings neither orders
+// nor the news that there are none, the other side asks the directory.
 
 // OrderTime is how long the directory must remember an order. It is longer than a ticket is valid.
 const OrderTime = invitation.MaxAbsence + 2*ticketMargin

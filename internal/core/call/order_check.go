@@ -1,10 +1,17 @@
 package call
 
-import "time"
+import (
+	"time"
 
-// An order misses a call only while that call has no home. So a new home learns from the answer to its registration
-// whether the directory has orders for its user, and its Syncs say if there are none. The other homes then need not ask
-// the directory (order.go). They do ask if there are orders, if the directory is not sure, or if a node is too old.
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// An order misses a call only while that call has no home. So the directory tells a new home about the orders for its
+// user. If there are none, the home's Syncs say so. Otherwise the home passes the orders on to the other homes of its
+// calls. The directory also sends it the orders that arrive later, for example from a replica after a failure.
+//
+// The other homes then need not ask the directory (order.go). They do ask if a message is lost, or if a node is too old.
 
 // checkTime is how long the other homes wait for such a Sync before their first question. It has room for one repeated
 // registration.
@@ -17,7 +24,25 @@ const (
 	ordersUnchecked orderState = iota
 	ordersAsked                // the leg waits for the home's orderCheck
 	ordersNone                 // see [Sync.NoOrders]
+	ordersExist                // the directory has sent some
 )
+
+// StandingOrders are all that the back end has recently ordered for the calls of one user.
+type StandingOrders struct {
+	ID     invitation.ID // the call for which the user's home passes them on; zero: they come from the directory
+	Orders []Order
+	Limits []StandingLimit
+}
+
+// SendOrders is the directory's part. It returns the envelope for a home that has set [facts.Register.WantsOrders], or
+// nil if there is nothing to send. self is the directory's node.
+func SendOrders(self facts.Member, to facts.Address, orders []Order, limits []StandingLimit) *Envelope {
+	if len(orders) == 0 && len(limits) == 0 {
+		return nil
+	}
+	from := facts.Address{Node: self, Device: facts.Device{User: to.Device.User}}
+	return &Envelope{From: from, To: to, Standing: &StandingOrders{Orders: orders, Limits: limits}}
+}
 
 // orderCheck is the wait of a home for the directory's answer.
 type orderCheck struct {
@@ -73,5 +98,47 @@ func (l *leg) announceNoOrders() {
 		if p := &l.peers[i]; p.heard() && p.inCall() {
 			p.replyDue = true
 		}
+	}
+}
+
+// passOnOrders sends the directory's orders for this home's user to the other homes of each call that has returned.
+func (h *Home) passOnOrders(s *Step, all *StandingOrders) {
+	for _, l := range h.legs {
+		if l.counted.Returned == 0 {
+			continue
+		}
+		l.link.orders = ordersExist
+		forCall := &StandingOrders{ID: l.callID(), Orders: all.Orders, Limits: all.Limits}
+		for i := range l.peers {
+			p := &l.peers[i]
+			if !p.inCall() || l.mayBeForged(p) {
+				continue
+			}
+			e := &Envelope{From: h.address(s), To: p.address(), Standing: forCall}
+			if !s.View.Members.Has(p.node) {
+				e = lookup(s.View, *e)
+			}
+			s.send(e)
+		}
+	}
+}
+
+// applyOrders handles the orders for another user of a call. It gives itself the answers that an inquiry would get.
+func (h *Home) applyOrders(s *Step, e *Envelope) {
+	l := h.inCall(e.Standing.ID)
+	if l == nil || !l.stage.seated() {
+		return
+	}
+	p := l.member(e.From.Device.User)
+	if p == nil || p.address() != e.From { // this home does not know the seat as it is now, and will ask when it does
+		return
+	}
+	p.inquiries, p.inquireAt = 0, 0
+	question := &Envelope{From: h.address(s), To: p.address(), Sync: l.sync(s.Now, p)}
+	if answer := EnforceLimit(e.Standing.Limits, question); answer != nil {
+		h.receiveLimit(s, answer.Limit)
+	}
+	if answer := Enforce(e.Standing.Orders, question); answer != nil {
+		h.receiveOrder(s, answer)
 	}
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // A device that is away when the back end sets a time limit keeps a ticket with the earlier limit. So the directory
-// remembers the new limit for each user in the call, and homes learn it by the questions that order.go describes.
+// remembers the new limit for each user in the call, and homes learn it as they learn of other orders (order.go).
 
 // limitSlack is how much younger than its limit a call may seem, because the clock of a recovered call is a guess. A
 // call that is younger still has only reused the id.

@@ -151,9 +151,13 @@ func (s *Step) show(conn uint64, v *protocol.LegView) { s.toDevice(conn, &protoc
 
 // showFirst is like show, but puts the view before all other messages of this step, except for a Welcome.
 func (s *Step) showFirst(conn uint64, v *protocol.LegView) {
-	isWelcome := func(e home.Effect) bool { return e.ToDevice != nil && e.ToDevice.Welcome != nil }
 	view := home.Effect{Conn: conn, ToDevice: &protocol.Down{Talk: &protocol.Talk{View: v}}}
-	s.Out = slices.Insert(s.Out, slices.IndexFunc(s.Out, isWelcome)+1, view)
+	s.Out = slices.Insert(s.Out, s.welcomeIndex()+1, view)
+}
+
+// welcomeIndex returns the position of the Welcome among the effects of this step, or -1.
+func (s *Step) welcomeIndex() int {
+	return slices.IndexFunc(s.Out, func(e home.Effect) bool { return e.ToDevice != nil && e.ToDevice.Welcome != nil })
 }
 
 func (s *Step) send(e *Envelope) { s.Effects = append(s.Effects, Effect{Envelope: e}) }

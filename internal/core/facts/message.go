@@ -51,6 +51,9 @@ type Register struct {
 	ReleaseBusy bool
 	// LeaseTerm makes Busy last for as long as the sender's node renews this term of its lease; 0: there is no lease.
 	LeaseTerm uint32
+	// WantsOrders says that the device has returned with a call. The directory then sends the back end's orders for the
+	// user to this home, also those that reach the directory later.
+	WantsOrders bool
 }
 
 // Busy says until when a device's user takes no calls. The zero value means that the user takes calls.
@@ -114,6 +117,7 @@ type Registered struct {
 	// EndedThrough is the highest login number of the device that the back end has ended; 0: it has ended none.
 	EndedThrough uint64
 	// NoOrders is set if the directory is sure that the back end has recently ordered nothing for the user's calls.
+	// For a home that wants orders it is enough that the directory has none yet.
 	NoOrders bool
 }
 

@@ -209,6 +209,17 @@ func (h *Home) Registered() bool { return h.registration.done() }
 // Round returns the number of the home's latest registration.
 func (h *Home) Round() uint32 { return h.registration.round }
 
+// WantOrders sets [facts.Register.WantsOrders].
+func (h *Home) WantOrders(s *Step, want bool) {
+	r := &h.registration
+	begins := want && !r.wantsOrders
+	r.wantsOrders = want
+	if begins {
+		r.start(s.Now)
+		h.finish(s)
+	}
+}
+
 // NoOrdersAfter reports whether the directory has answered a registration after the given one, and has said that the
 // back end has ordered nothing for the user's calls.
 func (h *Home) NoOrdersAfter(round uint32) bool {

@@ -41,6 +41,7 @@ type registration struct {
 	verifying   bool // ringing is suspended, and a round was started to verify the location
 	recheck     bool // another round follows when this one is confirmed; see recheckAfter
 	releaseBusy bool // see facts.Register; set until the directory has confirmed the current round
+	wantsOrders bool // see facts.Register
 	renewing    bool // only the interval has started the current round
 	retry       retry
 }
@@ -126,6 +127,7 @@ func (h *Home) register(s *Step) {
 		r.retry.giveWay(s, r.owner)
 		return
 	}
+	s.dropEarlierRound()
 	s.send(h.address(s), s.directory(h.device.User), s.Pool.NewRegister(&facts.Register{
 		Place:       h.place,
 		Round:       uint64(r.round),
@@ -136,6 +138,7 @@ func (h *Home) register(s *Step) {
 		RaisedFrom:  uint64(h.readLazy().formerNumbers.first()),
 		ReleaseBusy: r.releaseBusy,
 		LeaseTerm:   h.readLazy().lease.term,
+		WantsOrders: r.wantsOrders,
 	}))
 }
 

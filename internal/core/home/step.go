@@ -1,6 +1,7 @@
 package home
 
 import (
+	"slices"
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
@@ -207,6 +208,17 @@ func (s *Step) send(from, to facts.Address, m *facts.Message) {
 	m.To = to
 	m.SentAt = s.Now
 	s.Out = append(s.Out, Effect{Message: m})
+}
+
+// dropEarlierRound removes the Register of an earlier round from this step, because the next Register replaces it.
+func (s *Step) dropEarlierRound() {
+	isRound := func(e Effect) bool {
+		return e.Message != nil && e.Message.Register != nil && e.Message.Register.Round != 0
+	}
+	if i := slices.IndexFunc(s.Out, isRound); i >= 0 {
+		s.Pool.Release(s.Out[i].Message)
+		s.Out = slices.Delete(s.Out, i, i+1)
+	}
 }
 
 func (s *Step) sendSync(from, to facts.Address, sync *facts.Sync) {

@@ -23,6 +23,8 @@ type Welcome struct {
 	MaxMembers int
 	// Adds is set if the node takes an [Add] from this device.
 	Adds bool
+	// TookLegs is set if the node has taken the legs that came with the login.
+	TookLegs bool
 }
 
 // Retell requests the state of one invitation, which the server may have lost. The device that sent a live invitation

@@ -61,6 +61,9 @@ type Leg struct {
 	TakesEarlyOffer bool
 }
 
+// MaxLoginLegs is how many legs can come with a login.
+const MaxLoginLegs = 4
+
 // Media is what an app has reported about the media from the other side. Muted and held media counts as connected.
 type Media uint8
 

@@ -18,7 +18,7 @@ import (
 // clocks and of the talk time.
 const margin = time.Second
 
-func hangUpKind() kind[sqlstore.Order] {
+func hangUpKind(arrived func(invitation.User)) kind[sqlstore.Order] {
 	return kind[sqlstore.Order]{
 		spec:     replication.Spec[*sqlstore.Order]{Name: "orders", Encode: encodeHangUp, Decode: decodeHangUp},
 		lifetime: call.OrderTime,
@@ -28,6 +28,7 @@ func hangUpKind() kind[sqlstore.Order] {
 		},
 		compare:    func(a, b *sqlstore.Order) int { return a.At.Compare(b.At) },
 		size:       func(o *sqlstore.Order) int { return len(o.Text) },
+		arrived:    arrived,
 		matchesRow: func(o, row *sqlstore.Order) bool { return o.At.Sub(row.At) <= margin },
 	}
 }

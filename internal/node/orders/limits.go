@@ -15,13 +15,14 @@ import (
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
-func limitKind() kind[sqlstore.CallLimit] {
+func limitKind(arrived func(invitation.User)) kind[sqlstore.CallLimit] {
 	return kind[sqlstore.CallLimit]{
 		spec:     replication.Spec[*sqlstore.CallLimit]{Name: "limits", Encode: encodeLimit, Decode: decodeLimit},
 		lifetime: call.OrderTime,
 		perUser:  maxPerUser,
 		header:   func(l *sqlstore.CallLimit) header { return header{l.User, l.ID.String(), l.At} },
 		compare:  func(a, b *sqlstore.CallLimit) int { return cmp.Compare(a.Version, b.Version) },
+		arrived:  arrived,
 	}
 }
 

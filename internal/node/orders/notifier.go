@@ -12,22 +12,32 @@ import (
 // searchInterval is the least time between two searches for erased users, because each reads the whole directory.
 const searchInterval = time.Second
 
-// Directory is told when this node has learned of a logout, because the user's devices may have connected first.
+// sendDelays are the times after the arrival of a hang-up or a limit at which the directory sends it to the homes of
+// returned calls. The first leaves time for the request that has given the order, which wants to find the call and to
+// report it. The others repair lost messages.
+var sendDelays = []time.Duration{2 * time.Second, 12 * time.Second, time.Minute}
+
+// Directory is told when this node has learned of an order, because the user's devices may have connected first.
 // homes.Host implements it.
 type Directory interface {
 	EnforceLogouts(user invitation.User)
 	EnforceLogoutsFunc(match func(invitation.User) bool)
+	SendOrders(user invitation.User)
+	SendOrdersFunc(match func(invitation.User) bool)
 }
 
-// notifyOfLogouts returns a function that passes the user of a logout to the directory, on another goroutine.
-func notifyOfLogouts(d Directory) func(invitation.User) {
-	named := &notifier{interval: batchInterval, notify: func(users []invitation.User) {
+// notifyOf returns a function that passes the user of an order to the directory after each of the delays, on another
+// goroutine. byName takes a user, and byMatch the erased users.
+func notifyOf(
+	byName func(invitation.User), byMatch func(func(invitation.User) bool), delays ...time.Duration,
+) func(invitation.User) {
+	named := &notifier{interval: batchInterval, delays: delays, notify: func(users []invitation.User) {
 		for _, user := range users {
-			d.EnforceLogouts(user)
+			byName(user)
 		}
 	}}
-	erased := &notifier{interval: searchInterval, notify: func(pseudonyms []invitation.User) {
-		d.EnforceLogoutsFunc(hasOneOf(pseudonyms))
+	erased := &notifier{interval: searchInterval, delays: delays, notify: func(pseudonyms []invitation.User) {
+		byMatch(hasOneOf(pseudonyms))
 	}}
 	return func(user invitation.User) {
 		if pseudonym.Is(user) {
@@ -55,6 +65,7 @@ func hasOneOf(pseudonyms []invitation.User) func(invitation.User) bool {
 // locked. It collects the users of one interval.
 type notifier struct {
 	interval time.Duration
+	delays   []time.Duration // from the end of an interval until each call of notify
 	notify   func([]invitation.User)
 
 	mu      sync.Mutex
@@ -75,5 +86,7 @@ func (n *notifier) flush() {
 	users := n.pending
 	n.pending = nil
 	n.mu.Unlock()
-	n.notify(users)
+	for _, delay := range n.delays {
+		time.AfterFunc(delay, func() { n.notify(users) })
+	}
 }

@@ -28,10 +28,12 @@ type Orders struct {
 
 // New returns the orders of a node. wallClock is the clock that numbers logins.
 func New(g *replication.Group, wallClock func() time.Time, d Directory) *Orders {
+	orderArrived := notifyOf(d.SendOrders, d.SendOrdersFunc, sendDelays...)
+	logoutArrived := notifyOf(d.EnforceLogouts, d.EnforceLogoutsFunc, 0)
 	return &Orders{
-		hangUps:   newTable(g, hangUpKind()),
-		limits:    newTable(g, limitKind()),
-		logouts:   newTable(g, logoutKind(notifyOfLogouts(d))),
+		hangUps:   newTable(g, hangUpKind(orderArrived)),
+		limits:    newTable(g, limitKind(orderArrived)),
+		logouts:   newTable(g, logoutKind(logoutArrived)),
 		wallClock: wallClock,
 	}
 }
@@ -57,11 +59,8 @@ func (s *Orders) Lost() {
 	s.logouts.saver.Lost()
 }
 
-// None reports whether this node has no hang-up and no time limit for a user, and has none left to load from the store.
-func (s *Orders) None(user invitation.User) bool {
-	loaded := s.hangUps.saver.Loaded() && s.limits.saver.Loaded()
-	return loaded && len(s.hangUps.of(user)) == 0 && len(s.limits.of(user)) == 0
-}
+// Loaded reports whether this node has no hang-up and no time limit left to load from the store.
+func (s *Orders) Loaded() bool { return s.hangUps.saver.Loaded() && s.limits.saver.Loaded() }
 
 // closeTimeout bounds the last attempt to save the orders of all kinds.
 const closeTimeout = 2 * time.Second

@@ -41,7 +41,7 @@ type kind[T any] struct {
 	header   func(*T) header
 	compare  func(a, b *T) int     // positive if a replaces b
 	size     func(*T) int          // nil: the orders are small
-	arrived  func(invitation.User) // may be nil; called while the replicas are locked
+	arrived  func(invitation.User) // called while the replicas are locked
 	// matchesRow reports whether an order differs from its row only by the conversion of its time. It is nil if compare
 	// does not go by the time.
 	matchesRow func(o, row *T) bool
@@ -128,9 +128,7 @@ func (t *table[T]) added(o *T) {
 	i, _ := slices.BinarySearchFunc(list, o, t.compare)
 	list = slices.Insert(list, i, o)
 	t.byUser[user] = slices.Delete(list, 0, max(len(list)-t.perUser, 0))
-	if t.arrived != nil {
-		t.arrived(user)
-	}
+	t.arrived(user)
 }
 
 func (t *table[T]) removed(o *T, _ replica.Cause) {

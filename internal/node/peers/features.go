@@ -19,3 +19,11 @@ func (p *Peers) Lacking(want cluster.Features) (names []string) {
 	}
 	return names
 }
+
+// AllSupport reports whether this node is in a cluster whose members have all announced the features of want.
+func (p *Peers) AllSupport(want cluster.Features) bool {
+	if p.Alone() {
+		return true
+	}
+	return p.Joined() && p.router.View().AllSupport(want)
+}

@@ -42,6 +42,8 @@ func (s *callScratch) envelopeMessage(e *call.Envelope) (*peerpb.CallEnvelope, e
 		}}
 	case e.Limit != nil:
 		p.Message = &peerpb.CallEnvelope_Limit{Limit: CallLimitMessage(e.Limit)}
+	case e.Standing != nil:
+		p.Message = &peerpb.CallEnvelope_Orders{Orders: standingOrdersMessage(e.Standing)}
 	case e.Listing != nil:
 		p.Message = &peerpb.CallEnvelope_Listing{Listing: &peerpb.CallListing{
 			Group: groupMessage(e.Listing.Group), InvitationId: idBytes(e.Listing.Invitation), Withdrawn: e.Listing.Withdrawn,
@@ -109,6 +111,8 @@ func callEnvelopeOf(p *peerpb.CallEnvelope) (*call.Envelope, error) {
 		e.Order, errs[1] = callOrderOf(m.Order)
 	case *peerpb.CallEnvelope_Limit:
 		e.Limit, errs[1] = CallLimitOf(m.Limit)
+	case *peerpb.CallEnvelope_Orders:
+		e.Standing, errs[1] = standingOrdersOf(m.Orders)
 	case *peerpb.CallEnvelope_Listing:
 		e.Listing, errs[1] = listingOf(m.Listing)
 	case *peerpb.CallEnvelope_Claim:
@@ -123,26 +127,4 @@ func callEnvelopeOf(p *peerpb.CallEnvelope) (*call.Envelope, error) {
 		return nil, err
 	}
 	return e, nil
-}
-
-func callOrderOf(p *peerpb.CallOrder) (*call.Ordered, error) {
-	id, idErr := parseID(p.GetInvitationId())
-	end, endErr := legEndOf(p.GetEnd())
-	if end == nil {
-		return nil, malformed("an order without an end")
-	}
-	o := &call.Ordered{ID: id, End: *end, Stay: p.GetStay(), Removed: p.GetRemoved(), Everybody: p.GetEverybody()}
-	return o, errors.Join(idErr, endErr)
-}
-
-// CallLimitMessage converts a limit for an envelope or for a replicated table.
-func CallLimitMessage(o *call.OrderedLimit) *peerpb.CallLimit {
-	return &peerpb.CallLimit{CallId: idBytes(o.ID), LimitUs: microseconds(o.Limit.MaxTalk), Version: o.Limit.Version}
-}
-
-// CallLimitOf is the inverse of [CallLimitMessage].
-func CallLimitOf(p *peerpb.CallLimit) (*call.OrderedLimit, error) {
-	id, err := parseID(p.GetCallId())
-	limit := call.Limit{MaxTalk: duration(p.GetLimitUs()), Version: p.GetVersion()}
-	return &call.OrderedLimit{ID: id, Limit: limit}, err
 }

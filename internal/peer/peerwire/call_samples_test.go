@@ -56,6 +56,16 @@ var callSamples = map[string]*call.Envelope{
 		ID: sampleID, Side: invitation.Callee, Version: call.Version{Number: 5, Round: 3}, Doubted: true,
 		Own: call.Seat{Occupant: call.Occupant{LegID: 8}},
 	}},
+	"standing_orders": {From: bobHome, To: aliceHome, Standing: &call.StandingOrders{
+		ID: sampleID,
+		Orders: []call.Order{
+			{ID: sampleID, Age: time.Second, Reason: invitation.CallHungUp, Text: "no credit"},
+			{Device: "phone", Age: time.Minute, Reason: invitation.CallLoggedOut, LastLogin: 7},
+		},
+		Limits: []call.StandingLimit{{
+			OrderedLimit: call.OrderedLimit{ID: sampleID, Limit: call.Limit{MaxTalk: time.Hour, Version: 2}}, Age: time.Second,
+		}},
+	}},
 	"order": {From: bobEntry, To: aliceHome, Order: &call.Ordered{
 		ID: sampleID, End: protocol.CallEnd{Reason: invitation.CallHungUp, Text: "no credit"},
 	}},

@@ -132,6 +132,8 @@ func callIsUTF8(p *peerpb.CallEnvelope) bool {
 		return allUTF8(m.PeerText.GetText())
 	case *peerpb.CallEnvelope_Order:
 		return allUTF8(m.Order.GetEnd().GetText())
+	case *peerpb.CallEnvelope_Orders:
+		return ordersAreUTF8(m.Orders)
 	case *peerpb.CallEnvelope_Listing:
 		return groupIsUTF8(m.Listing.GetGroup())
 	case *peerpb.CallEnvelope_Claim:
@@ -140,6 +142,20 @@ func callIsUTF8(p *peerpb.CallEnvelope) bool {
 		return true
 	}
 	return false
+}
+
+func ordersAreUTF8(p *peerpb.CallOrders) bool {
+	for _, o := range p.GetOrders() {
+		if !allUTF8(o.GetUser(), o.GetDevice(), o.GetText()) {
+			return false
+		}
+	}
+	for _, l := range p.GetLimits() {
+		if !allUTF8(l.GetUser()) {
+			return false
+		}
+	}
+	return true
 }
 
 func legSyncIsUTF8(s *peerpb.LegSync) bool {

@@ -21,7 +21,7 @@ func (s *scratch) homeMessage(m *facts.Message, now mono.Time) (*peerpb.HomeMess
 			Place: s.place.set(r.Place), Round: r.Round, ConnectedUs: remaining(r.ConnectedAt, now),
 			LoginUs: remaining(r.LoginAt, now), FindCallers: r.FindCallers, BusyUs: remaining(r.Busy.Until, now),
 			BusyResponse: []byte(r.Busy.Response), BusyExcept: string(r.Busy.Except), BusyWith: string(r.Busy.With),
-			RaisedFrom: r.RaisedFrom, ReleaseBusy: r.ReleaseBusy, LeaseTerm: r.LeaseTerm,
+			RaisedFrom: r.RaisedFrom, ReleaseBusy: r.ReleaseBusy, LeaseTerm: r.LeaseTerm, WantsOrders: r.WantsOrders,
 		}}
 	case m.Registered != nil:
 		r := m.Registered

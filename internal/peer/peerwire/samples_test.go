@@ -90,6 +90,9 @@ var homes = map[string]*facts.Message{
 	"leased_busy": {
 		From: bobHome, To: bobEntry, SentAt: now, Register: &facts.Register{Place: bobPlace, LeaseTerm: 1 << 31},
 	},
+	"wants_orders": {
+		From: bobHome, To: bobEntry, SentAt: now, Register: &facts.Register{Place: bobPlace, WantsOrders: true},
+	},
 	"no_orders": {
 		From: bobEntry, To: bobHome, SentAt: now, Registered: &facts.Registered{Place: bobPlace, NoOrders: true},
 	},

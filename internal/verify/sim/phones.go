@@ -103,8 +103,12 @@ func (p *handset) connectTo(n *node) {
 	}
 	login.Busy = p.busyNow()
 	login.Groups = p.talker.knowsGroups()
+	var legs []*protocol.Leg
+	if login.Resume && conn%3 != 0 { // the other logins stand for older apps
+		legs = p.talker.loginLegs()
+	}
 	w.log("%s/%s connects to %s, connection %d", p.User, p.Device, n.name(), conn)
-	w.inOrder(p, conn, p.delay(), loginArrives{n, p, conn, login, 0})
+	w.inOrder(p, conn, p.delay(), loginArrives{at: n, from: p, conn: conn, login: login, legs: legs})
 	for _, up := range p.Repeat() {
 		for _, c := range w.calls {
 			if up.Call.Request == protocol.Send && c.id == invitation.NewID(p.User, p.Device, up.Call.Key) {
@@ -119,8 +123,8 @@ func (p *handset) connectTo(n *node) {
 }
 
 // connect passes a login to the device's home. age is the time since the login's connection was opened.
-func (n *node) connect(d facts.Device, conn uint64, age time.Duration, login *invitation.Login) {
-	n.Connect(d, n.wallClockAt(0), conn, age, login)
+func (n *node) connect(d facts.Device, conn uint64, age time.Duration, login *invitation.Login, legs ...*protocol.Leg) {
+	n.Connect(d, n.wallClockAt(0), conn, age, login, legs...)
 }
 
 // delay returns how long a message takes between the phone and its node.

@@ -103,6 +103,19 @@ func (a *talker) step(input func(*side.Step)) {
 	}
 }
 
+// loginLegs returns the legs for a login. An app whose frames a mutant changes sends them after the Welcome.
+func (a *talker) loginLegs() []*protocol.Leg {
+	if a == nil || a.wasKilled || a.talks.world.mutant.Talk.Up != nil {
+		return nil
+	}
+	legs := a.LoginLegs(a.talks.world.now)
+	for _, r := range legs {
+		a.noteReport(r)
+		a.talks.plot.distort(a, r)
+	}
+	return legs
+}
+
 func (a *talker) noteReport(r *protocol.Leg) {
 	for _, p := range a.parts {
 		if p.legID == r.LegID && r.End == nil {
@@ -152,7 +165,7 @@ func (a *talker) receive(d *protocol.Down) {
 			maxAbsence = 0
 		}
 		a.welcomes = true
-		a.step(func(s *side.Step) { a.Welcome(s, d.Welcome.CallGrace, maxAbsence, 0) })
+		a.step(func(s *side.Step) { a.Welcome(s, d.Welcome.CallGrace, maxAbsence, 0, d.Welcome.TookLegs) })
 		a.welcomes = false
 	case d.Talk != nil:
 		w, frame := a.talks.world, new(*d.Talk)

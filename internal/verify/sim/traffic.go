@@ -80,6 +80,7 @@ type loginArrives struct {
 	from  *handset
 	conn  uint64
 	login *invitation.Login
+	legs  []*protocol.Leg
 	came  Time // when it reached the node, which may have been suspended; 0: now
 }
 
@@ -91,7 +92,7 @@ func (a loginArrives) arrive(w *World) {
 	switch {
 	case !n.ready(a):
 	case w.now.Sub(a.came) <= home.MaxPause || w.mutant.KeepWaiting:
-		n.connect(p.device(), a.conn, 0, a.login)
+		n.connect(p.device(), a.conn, 0, a.login, a.legs...)
 	case p.Conn == a.conn: // the node was suspended for too long, so the phone connects again
 		p.disconnect(0, w.ms(20, 1000))
 	}

@@ -465,6 +465,14 @@ func (e *encoder) writeLogin(m *clientpb.Login) {
 		e.name(`"active":`)
 		e.bool(v)
 	}
+	if list := m.GetLegs(); len(list) > 0 {
+		e.name(`"legs":`)
+		e.begin('[')
+		for _, v := range list {
+			e.writeLeg(v)
+		}
+		e.end(']')
+	}
 	e.end('}')
 }
 
@@ -537,6 +545,11 @@ func (d *decoder) readLogin(m *clientpb.Login) *clientpb.Login {
 		case "active":
 			d.once(&seen, 20)
 			m.Active = d.bool()
+		case "legs":
+			d.once(&seen, 21)
+			for d.begin('['); d.more(']'); {
+				m.Legs = append(m.Legs, d.readLeg(new(clientpb.Leg)))
+			}
 		default:
 			d.fail()
 		}
@@ -803,6 +816,10 @@ func (e *encoder) writeWelcome(m *clientpb.Welcome) {
 		e.name(`"iceWithRings":`)
 		e.bool(v)
 	}
+	if v := m.GetTookLegs(); v {
+		e.name(`"tookLegs":`)
+		e.bool(v)
+	}
 	e.end('}')
 }
 
@@ -896,6 +913,9 @@ func (d *decoder) readWelcome(m *clientpb.Welcome) *clientpb.Welcome {
 		case "iceWithRings", "ice_with_rings":
 			d.once(&seen, 27)
 			m.IceWithRings = d.bool()
+		case "tookLegs", "took_legs":
+			d.once(&seen, 28)
+			m.TookLegs = d.bool()
 		default:
 			d.fail()
 		}

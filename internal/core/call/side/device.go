@@ -16,13 +16,14 @@ type Device struct {
 	due       Time   // no leg needs a Tick before this time; 0: never
 	timersDue Time   // the same for the timers that wait for no answer of the node
 
-	online      bool          // the device is connected to a node that knows calls
-	unsupported bool          // the node of the last Welcome does not know calls
-	hangingUp   int32         // legs that wait for the node's view of their own hang-up
-	grace       time.Duration // the call grace of the last node that knew calls
-	maxAbsence  time.Duration // that node's; 0: it knows neither media, hold nor joins
-	maxMessage  int
-	offlineAt   Time // when online became false; 0 while online, and before the first connection
+	online        bool          // the device is connected to a node that knows calls
+	unsupported   bool          // the node of the last Welcome does not know calls
+	loginOutdated bool          // see [Device.LoginOutdated]
+	hangingUp     int32         // legs that wait for the node's view of their own hang-up
+	grace         time.Duration // the call grace of the last node that knew calls
+	maxAbsence    time.Duration // that node's; 0: it knows neither media, hold nor joins
+	maxMessage    int
+	offlineAt     Time // when online became false; 0 while online, and before the first connection
 
 	frames ratelimit.Bucket
 	stream uint32 // see [protocol.PeerMessage]
@@ -33,8 +34,8 @@ type Device struct {
 func New(stream uint32) *Device { return &Device{stream: stream, maxMessage: invitation.MaxMessage} }
 
 // Welcome handles the Welcome of a new connection, whose durations are 0 if the node does not know them. maxMessage is
-// the node's limit for a text; 0 stands for [invitation.MaxMessage].
-func (d *Device) Welcome(s *Step, grace, maxAbsence time.Duration, maxMessage int) {
+// the node's limit for a text; 0 stands for [invitation.MaxMessage]. tookLegs is as in [protocol.Welcome].
+func (d *Device) Welcome(s *Step, grace, maxAbsence time.Duration, maxMessage int, tookLegs bool) {
 	d.Disconnected(s)
 	if d.unsupported = grace == 0; !d.unsupported {
 		d.online, d.offlineAt, d.grace, d.maxMessage = true, 0, grace, invitation.MaxMessage
@@ -43,7 +44,7 @@ func (d *Device) Welcome(s *Step, grace, maxAbsence time.Duration, maxMessage in
 			d.maxMessage = maxMessage
 		}
 	}
-	d.eachLeg(s, func(l *Leg) { l.welcome(s) })
+	d.eachLeg(s, func(l *Leg) { l.welcome(s, tookLegs) })
 	d.mail.welcome(s)
 }
 

@@ -10,7 +10,7 @@ import (
 
 func TestDeviceWithMediaHurriesBeforeTheGraceEnds(t *testing.T) {
 	d, s := side.New(1), &side.Step{Now: 1}
-	d.Welcome(s, time.Minute, invitation.MaxAbsence, 0)
+	d.Welcome(s, time.Minute, invitation.MaxAbsence, 0, false)
 	l := d.NewLeg(1, invitation.Caller, "bob")
 	l.Open(s, invitation.NewID("alice", "phone", "key"))
 	l.Accepted(s, "phone", true)

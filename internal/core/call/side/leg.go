@@ -60,6 +60,7 @@ type Leg struct {
 	peerSeen    bool
 	busy        bool
 	reported    bool // the leg was sent to a node
+	inLogin     bool // the last login has the leg as it is now
 	settled     bool // the nodes no longer need the leg
 	unsupported bool // the last view says that the other side does not know calls
 	peerState   PeerState
@@ -181,6 +182,7 @@ func (l *Leg) tellEnd(s *Step) {
 
 // report sends the whole leg, if a node can take it and needs it.
 func (l *Leg) report(s *Step) {
+	l.leaveLogin()
 	if !l.device.online || l.id.IsZero() || l.settled {
 		return
 	}
@@ -267,11 +269,15 @@ func (l *Leg) receiveTerms(s *Step, v *protocol.LegView) {
 	}
 }
 
-func (l *Leg) welcome(s *Step) {
+func (l *Leg) welcome(s *Step, tookLegs bool) {
 	if l.stage == joining && !l.device.CanJoin() {
 		l.failJoin(s, invitation.NotJoinable)
 	}
-	l.report(s)
+	nodeHasIt := tookLegs && l.inLogin
+	l.inLogin = false
+	if !nodeHasIt {
+		l.report(s)
+	}
 	if l.device.online {
 		l.eachTexts(func(t *texts) { t.resume(s.Now) })
 	}

@@ -30,7 +30,7 @@ type phone struct {
 
 func newPhone(t *testing.T, as invitation.Side) *phone {
 	p := &phone{Device: side.New(7), t: t, s: &side.Step{Now: 1}, legID: uint32(as)}
-	p.Welcome(p.s, grace, 0, 0)
+	p.Welcome(p.s, grace, 0, 0, false)
 	p.leg = p.NewLeg(p.legID, as, "peer")
 	p.leg.Open(p.s, id)
 	p.expect("leg")
@@ -175,7 +175,7 @@ func TestOwnHangUpWithoutAConnectionIsReportedLater(t *testing.T) {
 	p.expect()
 	p.wait(1)
 	p.expect("ended HUNG_UP by 1 after 0s")
-	p.Welcome(p.s, grace, 0, 0)
+	p.Welcome(p.s, grace, 0, 0, false)
 	p.expect("leg answered busy with a HUNG_UP")
 	p.wait(5 * time.Minute)
 	p.expectForgotten()
@@ -185,7 +185,7 @@ func TestALegEndsOnlyAfterItsInvitation(t *testing.T) {
 	t.Run("own hang-up", func(t *testing.T) {
 		p := newPhone(t, invitation.Caller)
 		p.leg.HangUp(p.s, "")
-		p.Welcome(p.s, grace, 0, 0)
+		p.Welcome(p.s, grace, 0, 0, false)
 		p.expect("leg")
 		p.leg.Accepted(p.s, "a", true)
 		p.expect("leg answered busy HUNG_UP")
@@ -214,11 +214,11 @@ func TestADeviceGivesUpAfterTwiceTheGrace(t *testing.T) {
 	p.wait(time.Second)
 	p.Disconnected(p.s)
 	p.wait(2*grace - 1)
-	p.Welcome(p.s, grace, 0, 0)
+	p.Welcome(p.s, grace, 0, 0, false)
 	p.expect("leg answered busy with a")
 	p.Disconnected(p.s)
 	p.wait(grace)
-	p.Welcome(p.s, 0, 0, 0) // this node cannot take the leg
+	p.Welcome(p.s, 0, 0, 0, false) // this node cannot take the leg
 	p.expect("peer RECONNECTING")
 	p.wait(grace)
 	p.expect("ended LOST by 2 after 2m0.999999999s")
@@ -226,7 +226,7 @@ func TestADeviceGivesUpAfterTwiceTheGrace(t *testing.T) {
 
 func TestACallOnANodeWithoutCallsLastsUntilTheHangUp(t *testing.T) {
 	p := &phone{Device: side.New(7), t: t, s: &side.Step{Now: 1}}
-	p.Welcome(p.s, 0, 0, 0)
+	p.Welcome(p.s, 0, 0, 0, false)
 	p.leg = p.NewLeg(1, invitation.Caller, "bob")
 	p.leg.Open(p.s, id)
 	p.leg.Accepted(p.s, "a", true)
@@ -313,7 +313,7 @@ func TestTextsThatWereKeptForReplayDoNotBlockTheCall(t *testing.T) {
 
 func TestSendRejects(t *testing.T) {
 	p := talkingPhone(t, invitation.Caller)
-	p.Welcome(p.s, grace, 0, 10)
+	p.Welcome(p.s, grace, 0, 10, false)
 	for _, text := range []string{"12345678901", "\x00", "\xff", "\x01\x01"} {
 		if why := p.Send(p.s, text, p.leg); why.Cause != invitation.MessageText {
 			t.Errorf("%q: got %v", text, why)

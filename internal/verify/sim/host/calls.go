@@ -54,6 +54,19 @@ func (n *Node) ReceiveCall(e *call.Envelope) {
 	}
 }
 
+// SendOrders sends the orders for a user to the homes that want them. Call it when the directory has got a new order.
+func (n *Node) SendOrders(user invitation.User) {
+	for _, to := range n.Directory.HomesThatWantOrders(user) {
+		n.sendOrdersTo(to)
+	}
+}
+
+func (n *Node) sendOrdersTo(to facts.Address) {
+	if e := call.SendOrders(n.View.Self, to, n.CallEnv.Orders(to.Device.User), nil); e != nil {
+		n.CallEnv.SendCall(e)
+	}
+}
+
 // Checked passes the result of [CallEnvironment.CheckCall] to the device's calls.
 func (n *Node) Checked(d facts.Device, check *call.Check, v call.Verdict) {
 	n.AtCalls(d, func(c *call.Home, s *call.Step) { c.Checked(s, check, v) })

@@ -146,14 +146,23 @@ func drop[M Machine, K comparable](actors []*Actor[M, K], a *Actor[M, K]) []*Act
 }
 
 // Connect passes a login to the device's home, and creates the home if there is none. [home.Home.Connect] describes
-// the arguments.
-func (n *Node) Connect(d facts.Device, wallClock, conn uint64, age time.Duration, login *invitation.Login) {
+// the arguments. legs have come with the login.
+func (n *Node) Connect(
+	d facts.Device, wallClock, conn uint64, age time.Duration, login *invitation.Login, legs ...*protocol.Leg,
+) {
 	h := n.Home(d)
 	if h == nil {
 		h = &Home{Machine: home.New(d, n.Config, n.Senders), Key: d}
 		n.Homes = append(n.Homes, h)
 	}
-	n.AtHome(h, func(s *home.Step) { h.Machine.Connect(s, wallClock, conn, age, login) })
+	if len(legs) == 0 {
+		n.AtHome(h, func(s *home.Step) { h.Machine.Connect(s, wallClock, conn, age, login) })
+		return
+	}
+	n.AtCalls(d, func(c *call.Home, s *call.Step) {
+		h.Machine.Connect(s.Step, wallClock, conn, age, login)
+		c.Connected(s, conn, legs)
+	})
 }
 
 // Disconnect tells the device's home that a connection has ended.
@@ -218,6 +227,9 @@ func (n *Node) Receive(m *facts.Message) {
 				n.Observer.DirectoryAnswers(m, out)
 			}
 			n.Send(out)
+		}
+		if m.Register != nil && m.Register.WantsOrders {
+			n.sendOrdersTo(m.From)
 		}
 		return
 	}

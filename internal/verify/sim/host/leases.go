@@ -27,7 +27,9 @@ func (n *Node) UseLeases(config lease.Config) {
 func (n *Node) StartDirectory(start mono.Time, single bool) {
 	config := directoryConfig(n.Config, single)
 	config.RenewedAt = func(grantor facts.Member, term uint32) mono.Time { return n.Leases.RenewedAt(grantor, term) }
-	config.NoOrders = func(user invitation.User) bool { return n.CallEnv != nil && len(n.CallEnv.Orders(user)) == 0 }
+	config.NoOrders = func(user invitation.User, _ bool) bool {
+		return n.CallEnv != nil && len(n.CallEnv.Orders(user)) == 0
+	}
 	n.Directory = directory.New(start, config)
 }
 

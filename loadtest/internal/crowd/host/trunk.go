@@ -55,7 +55,7 @@ func (t *trunk) open(login invitation.Login, receiver client.Receiver) (client.L
 	t.mu.Unlock()
 	frame := &wire.Login{Login: login, MinVersion: wire.ProtocolVersion, MaxVersion: wire.ProtocolVersion}
 	if queue, ok := l.receiver.(wire.QueueReceiver); ok {
-		queue.ClaimPlace(frame)
+		queue.CompleteLogin(frame)
 	}
 	if err := l.send(mux.Open, wire.ClientFrame{Login: frame}); err != nil {
 		t.remove(l.stream)

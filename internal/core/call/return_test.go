@@ -1,0 +1,47 @@
+package call_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/core/facts"
+)
+
+func TestALegInTheLoginNeedsOneRegistration(t *testing.T) {
+	for name, to := range map[string]int{"to another node": 2, "to the same node": 0} {
+		t.Run(name, func(t *testing.T) {
+			c := newCluster(t)
+			alice, bob := c.lasting()
+			c.wait(time.Minute)
+			alice.disconnect()
+			c.wait(time.Second)
+			if bob.sees(alice) {
+				t.Fatal("bob has not noticed that alice is away")
+			}
+			registrations := 0
+			c.loseHome = func(m *facts.Message) bool {
+				if m.Register != nil && m.From.Node == c.nodes[to].View.Self && m.From.Device == alice.Device {
+					registrations++
+				}
+				return false
+			}
+			alice.connect(to, new(alice.leg))
+			if !alice.frames[0].Welcome.TookLegs || !bob.sees(alice) || !alice.sees(bob) || !c.busy("alice") {
+				t.Errorf("alice is not back in her call: she has %+v, and bob has %+v", alice.view(), bob.view())
+			}
+			c.wait(5 * time.Second)
+			if registrations != 1 || c.inquiries() != 0 {
+				t.Errorf("the return took %d registrations and %d inquiries, want 1 and 0", registrations, c.inquiries())
+			}
+		})
+	}
+}
+
+func TestAWelcomeWithoutLegsTookNone(t *testing.T) {
+	c := newCluster(t)
+	alice, _ := c.lasting()
+	alice.connect(0)
+	if alice.frames[0].Welcome.TookLegs {
+		t.Error("the Welcome says that the node has taken legs")
+	}
+}
