@@ -33,7 +33,7 @@ func (d *Device) CanJoin() bool { return !d.unsupported && d.maxAbsence != 0 }
 func (l *Leg) Join(s *Step, id invitation.ID, replaces uint32, busy bool) {
 	l.id, l.stage, l.busy, l.seat.allowed, l.seat.replaces = id, joining, busy, true, replaces
 	l.device.add(l)
-	l.welcome(s)
+	l.welcome(s, false)
 	l.finish(s)
 }
 
