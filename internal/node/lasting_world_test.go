@@ -17,6 +17,7 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -27,6 +28,7 @@ import (
 // nodes a and b. Node c has alice in its part of the directory.
 type lasting struct {
 	closeStore func() error
+	rows       *sqlstore.Store
 
 	*fleet
 	t          *testing.T
@@ -84,7 +86,7 @@ func runLasting(t *testing.T, name string, adjust func(*ringfleet.Config), test 
 		synctest.Test(t, func(t *testing.T) {
 			w := &lasting{fleet: newFleet(t, peers.NetworkOptions{}), t: t, decision: invitation.Decision{Allow: true}}
 			db := testdb.Quick(t, filepath.Join(t.TempDir(), "ringfleet.db"))
-			w.closeStore = db.Close
+			w.closeStore, w.rows = db.Close, (*sqlstore.Store)(db)
 			w.Config.Events, w.Adjust = w.backEnd.config(), func(c *ringfleet.Config) {
 				w.starts++
 				skew := time.Duration(w.starts%4) * 30 * time.Second

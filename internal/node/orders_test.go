@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/internal/core/pseudonym"
+	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
@@ -209,4 +211,25 @@ func TestOrderForAbsentPhonesOutlastsARollout(t *testing.T) {
 		w.expectEnd(w.in, time.Second, invitation.CallHungUp)
 		w.expectEnd(w.out, time.Second, invitation.CallHungUp)
 	})
+}
+
+// Only the lost node and the store have the order. The owner has long told alice's home that there are none.
+func TestAnOrderThatReachesTheOwnerLateEndsAReturnedCall(t *testing.T) {
+	for name, user := range map[string]func(invitation.User) invitation.User{
+		"a user": func(u invitation.User) invitation.User { return u }, "an erased user": pseudonym.User,
+	} {
+		runLasting(t, name, nil, func(w *lasting) {
+			w.talk(true)
+			w.goOffline(w.bob)
+			w.comeBack(w.bob, "a")
+			w.goOffline(w.alice)
+			w.comeBack(w.alice, "a")
+			w.wait(5 * time.Minute)
+			order := sqlstore.Order{User: user(w.alice.User()), ID: w.in.ID(), At: time.Now()}
+			w.must(w.rows.PutOrders(w.t.Context(), []sqlstore.Order{order}))
+			w.Kill("b")
+			w.expectEnd(w.in, 20*time.Second, invitation.CallHungUp)
+			w.expectEnd(w.out, time.Second, invitation.CallHungUp)
+		})
+	}
 }

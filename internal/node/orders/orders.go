@@ -15,7 +15,6 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/node/replication"
 	"github.com/ringfleet/ringfleet/internal/storage/sqlstore"
-	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // Orders are the orders on one node. Create them with [New].
