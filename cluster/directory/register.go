@@ -45,8 +45,9 @@ func (r *request) register() {
 		}
 		d.place, d.connectedAt, d.raisedFrom = in.Place, in.ConnectedAt, cmp.Or(in.RaisedFrom, d.raisedFrom)
 	}
-	if isCurrent := newer || d.hasLatestRound(in); isCurrent {
-		d.wantsOrders = in.WantsOrders
+	isCurrent := newer || d.hasLatestRound(in)
+	if isCurrent {
+		d.wantsOrders, d.awaitsAnswer = in.WantsOrders, false
 		r.registerBusy(d, newer)
 	}
 	if d.loginAt == 0 && d.hasLogin(in.Place) {
@@ -55,7 +56,7 @@ func (r *request) register() {
 	d.registeredAt = r.now
 	switch {
 	case d.earlier != nil && in.Place.Node == d.earlier.Node:
-		d.earlier = nil
+		r.earlierHomeStopped(d)
 	case newer && before != (facts.Place{}) && before.Node != d.place.Node && !before.Empty:
 		d.earlier = new(before)
 	}
@@ -74,10 +75,9 @@ func (r *request) register() {
 		}
 		return
 	}
-	round := in.Round
-	displaces = r.informEarlierHome(d, newer) || displaces
-	if displaces { // without a round, the home registers again until the earlier logins have ended
-		round = 0
+	awaitsEarlier := r.informEarlierHome(d, newer)
+	if isCurrent {
+		d.awaitsAnswer = awaitsEarlier && !displaces
 	}
 	var next []*caller
 	if d.place != before {
@@ -86,13 +86,37 @@ func (r *request) register() {
 	if !d.place.Lost && (d.place != before || in.FindCallers) {
 		next = r.entry.nextCallers()
 	}
-	r.sendRegistered(r.in.From, &facts.Registered{
-		Number: in.Place.Number, Place: d.place, RaisedFrom: d.raisedFrom, Round: round, LoginAt: d.loginAt,
-		Callers: r.callers(), NoCallers: r.noCallers(), EndedThrough: logout.Through, NoOrders: r.noOrders(),
-	})
+	answer := r.answerFor(d, logout)
+	answer.Number = in.Place.Number
+	if !displaces && !awaitsEarlier { // without a round, the home registers again until the earlier logins have ended
+		answer.Round = in.Round
+	}
+	if followsSoon := newer && d.awaitsAnswer && len(answer.Callers) == 0; !followsSoon {
+		r.sendRegistered(r.in.From, &answer)
+	}
 	if len(next) > 0 {
 		r.sendCallers(next, r.entry.places())
 	}
+}
+
+// answerFor returns the answer to a registration of a device, without Number and Round.
+func (r *request) answerFor(d *device, logout Logout) facts.Registered {
+	return facts.Registered{
+		Place: d.place, RaisedFrom: d.raisedFrom, LoginAt: d.loginAt,
+		Callers: r.callers(), NoCallers: r.noCallers(), EndedThrough: logout.Through, NoOrders: r.noOrders(d),
+	}
+}
+
+// earlierHomeStopped answers the registration that has waited for the device's earlier home.
+func (r *request) earlierHomeStopped(d *device) {
+	d.earlier = nil
+	logout := r.table.logoutOf(facts.Device{User: r.in.To.Device.User, Name: d.name})
+	if d.awaitsAnswer && !logout.covers(d.place) {
+		answer := r.answerFor(d, logout)
+		answer.Round = d.busyRound
+		r.sendHome(d, answer)
+	}
+	d.awaitsAnswer = false
 }
 
 // informEarlierHome sends a device's location to its earlier home, and reports whether that home must confirm it.
@@ -200,10 +224,9 @@ func (r *request) noCallers() bool {
 }
 
 // noOrders reports whether the home may rely on having missed no order. Only a home with a call needs to know that.
-func (r *request) noOrders() bool {
-	ask, in := r.table.config.NoOrders, r.in.Register
-	hasCall := in.WantsOrders || in.Busy.Until != 0
-	return ask != nil && hasCall && ask(r.in.To.Device.User, in.WantsOrders)
+func (r *request) noOrders(d *device) bool {
+	ask, hasCall := r.table.config.NoOrders, d.wantsOrders || d.busy != nil
+	return ask != nil && hasCall && ask(r.in.To.Device.User, d.wantsOrders)
 }
 
 // sendCallers sends the given recipients to each of the callers. The message has the facts that [facts.Facts.Reply]

@@ -81,6 +81,7 @@ type device struct {
 	busyTerm     uint32      // see [facts.Register.LeaseTerm]
 	busyReleased bool        // busy is valid only while the device is connected; see [Table.ReleaseBusy]
 	wantsOrders  bool        // see facts.Register
+	awaitsAnswer bool        // only the earlier home keeps the round busyRound from its answer
 	releaseUntil Time        // a renewal of the lease at this time or later undoes busyReleased; 0: none does
 }
 

@@ -7331,7 +7331,7 @@ func (*CallEnvelope_Limit) isCallEnvelope_Message() {}
 
 func (*CallEnvelope_Orders) isCallEnvelope_Message() {}
 
-// CallOrders are all recent orders of the back end for the calls of the sender's user. Their field user is empty.
+// CallOrders are all recent orders of the back end for the calls of the sender's user.
 type CallOrders struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The call for which the user's home passes them on. Empty: the directory sends them to that home.

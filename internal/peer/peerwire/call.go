@@ -43,7 +43,7 @@ func (s *callScratch) envelopeMessage(e *call.Envelope) (*peerpb.CallEnvelope, e
 	case e.Limit != nil:
 		p.Message = &peerpb.CallEnvelope_Limit{Limit: CallLimitMessage(e.Limit)}
 	case e.Standing != nil:
-		p.Message = &peerpb.CallEnvelope_Orders{Orders: standingOrdersMessage(e.Standing)}
+		p.Message = &peerpb.CallEnvelope_Orders{Orders: standingOrdersMessage(e.From.Device.User, e.Standing)}
 	case e.Listing != nil:
 		p.Message = &peerpb.CallEnvelope_Listing{Listing: &peerpb.CallListing{
 			Group: groupMessage(e.Listing.Group), InvitationId: idBytes(e.Listing.Invitation), Withdrawn: e.Listing.Withdrawn,

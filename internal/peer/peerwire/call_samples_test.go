@@ -66,6 +66,9 @@ var callSamples = map[string]*call.Envelope{
 			OrderedLimit: call.OrderedLimit{ID: sampleID, Limit: call.Limit{MaxTalk: time.Hour, Version: 2}}, Age: time.Second,
 		}},
 	}},
+	"standing_orders_of_the_directory": {From: bobEntry, To: bobHome, Standing: &call.StandingOrders{
+		Orders: []call.Order{{Age: time.Second, Reason: invitation.CallHungUp}},
+	}},
 	"order": {From: bobEntry, To: aliceHome, Order: &call.Ordered{
 		ID: sampleID, End: protocol.CallEnd{Reason: invitation.CallHungUp, Text: "no credit"},
 	}},

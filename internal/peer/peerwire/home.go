@@ -168,6 +168,7 @@ func register(p *peerpb.Register, now mono.Time) *facts.Register {
 			With: invitation.User(p.GetBusyWith()),
 		},
 		RaisedFrom: p.GetRaisedFrom(), ReleaseBusy: p.GetReleaseBusy(), LeaseTerm: p.GetLeaseTerm(),
+		WantsOrders: p.GetWantsOrders(),
 	}
 }
 

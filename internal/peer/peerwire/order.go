@@ -30,35 +30,38 @@ func CallLimitOf(p *peerpb.CallLimit) (*call.OrderedLimit, error) {
 	return &call.OrderedLimit{ID: id, Limit: limit}, err
 }
 
-func standingOrdersMessage(all *call.StandingOrders) *peerpb.CallOrders {
+func standingOrdersMessage(user invitation.User, all *call.StandingOrders) *peerpb.CallOrders {
 	p := &peerpb.CallOrders{CallId: idBytes(all.ID)}
 	for _, o := range all.Orders {
 		p.Orders = append(p.Orders, &peerpb.StandingOrder{
-			Device: string(o.Device), InvitationId: idBytes(o.ID), LoggedOut: o.Reason == invitation.CallLoggedOut,
-			Text: o.Text, AgeUs: microseconds(o.Age), LastLogin: o.LastLogin,
+			User: string(user), Device: string(o.Device), InvitationId: o.ID[:],
+			LoggedOut: o.Reason == invitation.CallLoggedOut, Text: o.Text, AgeUs: microseconds(o.Age), LastLogin: o.LastLogin,
 		})
 	}
 	for _, l := range all.Limits {
-		p.Limits = append(p.Limits, &peerpb.StandingLimit{Limit: CallLimitMessage(&l.OrderedLimit), AgeUs: microseconds(l.Age)})
+		p.Limits = append(p.Limits, &peerpb.StandingLimit{
+			User: string(user), Limit: CallLimitMessage(&l.OrderedLimit), AgeUs: microseconds(l.Age),
+		})
 	}
 	return p
 }
 
 // standingOrdersOf is the inverse of standingOrdersMessage.
 func standingOrdersOf(p *peerpb.CallOrders) (*call.StandingOrders, error) {
-	callID, err := parseID(p.GetCallId())
-	if err != nil {
-		return nil, err
-	}
-	all := &call.StandingOrders{ID: callID}
-	for _, o := range p.GetOrders() {
-		id, err := parseID(o.GetInvitationId())
-		if err != nil {
+	all := new(call.StandingOrders)
+	if len(p.GetCallId()) > 0 {
+		var err error
+		if all.ID, err = parseID(p.GetCallId()); err != nil {
 			return nil, err
 		}
+	}
+	for _, o := range p.GetOrders() {
+		if len(o.GetInvitationId()) != len(invitation.ID{}) {
+			return nil, malformed("an order with an id of %d bytes", len(o.GetInvitationId()))
+		}
 		order := call.Order{
-			ID: id, Device: invitation.Device(o.GetDevice()), Age: duration(o.GetAgeUs()), Reason: invitation.CallHungUp,
-			Text: o.GetText(), LastLogin: o.GetLastLogin(),
+			ID: invitation.ID(o.GetInvitationId()), Device: invitation.Device(o.GetDevice()), Age: duration(o.GetAgeUs()),
+			Reason: invitation.CallHungUp, Text: o.GetText(), LastLogin: o.GetLastLogin(),
 		}
 		if o.GetLoggedOut() {
 			order.Reason = invitation.CallLoggedOut
