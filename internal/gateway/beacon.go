@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -45,8 +46,12 @@ func (g *Gateway) serveBeacon(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	login.Waits = false // a beacon passes no queue, so it must count toward the node's rate
-	who, rejected := g.identify(login, new(credentialsOf(r, from)), opened)
+	var who auth.Identity
+	hello := credentialsOf(r, from)
+	rejected := g.countUnqueued(&hello)
+	if rejected == nil {
+		who, rejected = g.identify(login, &hello, opened)
+	}
 	if rejected != nil {
 		g.stats.countLogin(rejected.ending.End)
 		g.logRefusal("logout refused", 0, rejected.ending.End, rejected.ending.Refusal, rejected.detail)

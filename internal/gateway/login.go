@@ -76,7 +76,10 @@ func (c *conn) loginUntold(l *wire.Login) {
 		c.endLogin(&rejection{ending: c.g.shutdownEnding()})
 		return
 	}
-	r := c.authenticate(l, hello, c.opened)
+	r := c.g.countUnqueued(hello)
+	if r == nil {
+		r = c.authenticate(l, hello, c.opened)
+	}
 	if r == nil {
 		r = c.attachInSession(l)
 	}
@@ -114,7 +117,15 @@ func (c *conn) authenticate(l *wire.Login, hello *credentials, began mono.Time) 
 	return nil
 }
 
-// identify counts a login towards the rate limits, and returns its user. Config.LoginTimeout counts from began.
+// countUnqueued counts a login that passes no queue towards the rates of the node and of its address.
+func (g *Gateway) countUnqueued(r *credentials) *rejection {
+	if wait, cause := g.admission.countLogin(g.now(), r.Address); wait > 0 {
+		return overloaded(wait, cause)
+	}
+	return nil
+}
+
+// identify returns the user of a login, and counts it towards that user's rate. Config.LoginTimeout counts from began.
 func (g *Gateway) identify(l *wire.Login, r *credentials, began mono.Time) (auth.Identity, *rejection) {
 	if _, err := wire.Negotiate(l.MinVersion, l.MaxVersion); err != nil {
 		return auth.Identity{}, reject(invitation.EndBadVersion, "")
@@ -124,11 +135,6 @@ func (g *Gateway) identify(l *wire.Login, r *credentials, began mono.Time) (auth
 		return auth.Identity{}, reject(invitation.EndBadLogin, invitation.DeviceID)
 	case l.User != "" && !l.User.Valid():
 		return auth.Identity{}, badUser(l.User)
-	}
-	if !l.Waits { // the queue counts its own logins
-		if wait, cause := g.admission.countLogin(g.now(), r.Address); wait > 0 {
-			return auth.Identity{}, overloaded(wait, cause)
-		}
 	}
 	r.User, r.Profile = l.User, l.Profile
 	if l.Token != "" {
