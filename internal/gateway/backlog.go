@@ -1,8 +1,6 @@
 package gateway
 
 import (
-	"log/slog"
-
 	"github.com/ringfleet/ringfleet/internal/wire"
 )
 
@@ -35,8 +33,7 @@ func (c *conn) addBacklogLocked(f *wire.ServerFrame) (full bool) {
 func (c *conn) refillLocked() {
 	for b := c.backlog; c.backlog != nil && !c.halfFullLocked(); {
 		if err := c.appendFrame(b.frames[0]); err != nil {
-			c.g.sampledLog.Log(slog.LevelError, "encode", "cannot encode a frame", slog.Uint64("conn", c.id),
-				slog.Any("error", err))
+			c.logEncodingError(err)
 		}
 		b.frames[0] = wire.ServerFrame{}
 		if b.frames = b.frames[1:]; len(b.frames) == 0 {

@@ -143,8 +143,7 @@ func (c *conn) send(f wire.ServerFrame) {
 	}
 	slow, err := c.enqueue(f, c.iceFor(&f.Down))
 	if err != nil {
-		c.g.sampledLog.Log(slog.LevelError, "encode", "cannot encode a frame", slog.Uint64("conn", c.id),
-			slog.Any("error", err))
+		c.logEncodingError(err)
 		c.finish(protocol.Ending{End: invitation.EndInternal}, "")
 	}
 	if slow {
@@ -155,11 +154,15 @@ func (c *conn) send(f wire.ServerFrame) {
 // sendLocked queues a small frame that a timer has caused. It does not check the limits of the queue.
 func (c *conn) sendLocked(f wire.ServerFrame) {
 	if err := c.appendFrame(f); err != nil {
-		c.g.sampledLog.Log(slog.LevelError, "encode", "cannot encode a frame", slog.Uint64("conn", c.id),
-			slog.Any("error", err))
+		c.logEncodingError(err)
 		return
 	}
 	c.queueLocked()
+}
+
+func (c *conn) logEncodingError(err error) {
+	c.g.sampledLog.Log(slog.LevelError, "encode", "cannot encode a frame", slog.Uint64("conn", c.id),
+		slog.Any("error", err))
 }
 
 // enqueue queues a frame, and reports whether the queue is full. ice is the result of iceFor.
