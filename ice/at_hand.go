@@ -19,7 +19,7 @@ const (
 
 // sources are the results of Config.Secret and Config.Fixed.
 type sources struct {
-	secret []byte
+	signer signer
 	fixed  []invitation.ICEServer
 	at     time.Time
 }
@@ -27,7 +27,7 @@ type sources struct {
 func (s *Servers) readSources() *sources {
 	read := &sources{at: time.Now()}
 	if s.config.Secret != nil {
-		read.secret = s.config.Secret()
+		read.signer.secret = s.config.Secret()
 	}
 	if s.config.Fixed != nil {
 		read.fixed = s.config.Fixed()

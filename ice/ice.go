@@ -12,13 +12,8 @@ package ice
 import (
 	"cmp"
 	"context"
-	"crypto/hmac"
-	"crypto/sha1" //nolint:gosec // the format of the credentials prescribes it
-	"crypto/sha256"
-	"encoding/base64"
 	"errors"
 	"fmt"
-	"hash"
 	"slices"
 	"time"
 
@@ -119,7 +114,7 @@ func (s *Servers) Configuration(user invitation.User) invitation.ICEConfiguratio
 }
 
 func (s *Servers) configuration(user invitation.User, from *sources) invitation.ICEConfiguration {
-	c := s.signed(user, from.secret)
+	c := s.signed(user, &from.signer)
 	c.Servers = appendServers(c.Servers, from.fixed)
 	return c
 }
@@ -140,7 +135,7 @@ func appendServers(list, more []invitation.ICEServer) []invitation.ICEServer {
 }
 
 // signed returns the servers of Config.URLs.
-func (s *Servers) signed(user invitation.User, secret []byte) invitation.ICEConfiguration {
+func (s *Servers) signed(user invitation.User, signer *signer) invitation.ICEConfiguration {
 	c := invitation.ICEConfiguration{TTL: s.config.TTL, RelayOnly: s.config.RelayOnly}
 	if s.stun != nil {
 		c.Servers = append(c.Servers, invitation.ICEServer{URLs: slices.Clone(s.stun)})
@@ -148,23 +143,10 @@ func (s *Servers) signed(user invitation.User, secret []byte) invitation.ICEConf
 	if s.turn == nil {
 		return c
 	}
-	// The name is a pseudonym, because TURN sends it unencrypted and user ids are often phone numbers. It is the same in
-	// all calls of a user, so that the server's quota for each user applies.
 	expiry := time.Now().Add(c.TTL + time.Second - 1).Unix()
-	name := fmt.Sprintf("%d:%x", expiry, sign(sha256.New, secret, "turn user "+string(user))[:8])
+	name, password := signer.credentials(user, expiry)
 	c.Servers = append(c.Servers, invitation.ICEServer{
-		URLs: slices.Clone(s.turn), Username: name, Credential: Password(secret, name),
+		URLs: slices.Clone(s.turn), Username: name, Credential: password,
 	})
 	return c
-}
-
-// Password returns the TURN password that belongs to a user name.
-func Password(secret []byte, username string) string {
-	return base64.StdEncoding.EncodeToString(sign(sha1.New, secret, username))
-}
-
-func sign(h func() hash.Hash, secret []byte, text string) []byte {
-	mac := hmac.New(h, secret)
-	mac.Write([]byte(text))
-	return mac.Sum(nil)
 }
