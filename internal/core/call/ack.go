@@ -37,3 +37,18 @@ func (p *peer) planReply(now Time, ordinary bool) {
 		p.replyDue = true
 	}
 }
+
+// mediaChanged is [leg.changed] for the media, the hold and the inputs in a call of two. If the Sync with that change is
+// also the first acknowledgement of the other side's change, it needs no reply. The other home repeats its own Sync
+// until it has that acknowledgement, and each repeat shows which version of this leg it has.
+//
+// The reply is still needed while it has to bring back this seat's clock (checkClocks), and after any other change.
+func (l *leg) mediaChanged() {
+	p := l.partner()
+	otherSideRepeats := l.withholdsAck && p.acked
+	needsNoReply := otherSideRepeats && l.stage == talking && l.rest.clocksChecked
+	l.changed()
+	if needsNoReply {
+		p.acked = true
+	}
+}

@@ -127,6 +127,7 @@ func (h *Home) Update(s *Step) {
 
 // follow applies the changes of the device's session and of the members, and updates the legs that are due.
 func (h *Home) follow(s *Step) {
+	h.inbox.expire(s.Now)
 	before, now := h.session, s.Home.Session()
 	paused := h.followPause(s)
 	changed := h.followProbe(s) || paused || now != before || s.View != h.view
@@ -344,7 +345,6 @@ func (h *Home) finish(s *Step) {
 		h.due = h.legs[0].due
 	}
 	h.dropGreetings(s)
-	h.inbox.expire(s.Now)
 	h.updateBusy(s)
 }
 
@@ -355,7 +355,7 @@ func (h *Home) Deadline() Time {
 
 // ownDeadline returns the earliest deadline that belongs to no leg and is no upkeep.
 func (h *Home) ownDeadline() Time {
-	at := mono.Earliest(h.inbox.until, h.releaseEndAt())
+	at := mono.Earliest(h.dropInboxAt(), h.releaseEndAt())
 	at = mono.Earliest(at, h.probe.nextAt)
 	if h.groups != nil {
 		at = mono.Earliest(at, h.groups.due)

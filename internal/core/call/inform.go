@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/core/call/standing"
 	"github.com/ringfleet/ringfleet/internal/core/call/ticket"
+	"github.com/ringfleet/ringfleet/internal/core/facts"
 	"github.com/ringfleet/ringfleet/internal/sys/mono"
 )
 
@@ -154,7 +155,7 @@ func (l *leg) askFormerAt(p *peer) Time {
 // sendSync sends the leg to the last known home of another device. It also sends it through the directory if the device
 // may have another home.
 func (l *leg) sendSync(s *Step, p *peer, wantReply bool) {
-	e := &Envelope{From: l.home.address(s), To: p.address(), Sync: l.sync(s.Now, p)}
+	e := l.syncTo(s, p, p.address())
 	e.Sync.WantReply = wantReply
 	e.Sync.LeaseTerm = l.grantLease(s, p)
 	direct := s.View.Members.Has(p.node)
@@ -185,13 +186,29 @@ func (p *peer) needsLookup(s *Step) bool {
 }
 
 // reply sends the leg to the sender of an envelope, which need not be the home that has p's seat.
-func (l *leg) reply(s *Step, p *peer, e *Envelope) {
-	s.send(&Envelope{From: l.home.address(s), To: e.From, Sync: l.sync(s.Now, p)})
+func (l *leg) reply(s *Step, p *peer, e *Envelope) { s.send(l.syncTo(s, p, e.From)) }
+
+// syncTo returns an envelope with the result of sync. It allocates both at once.
+func (l *leg) syncTo(s *Step, p *peer, to facts.Address) *Envelope {
+	both := &struct {
+		envelope Envelope
+		sync     Sync
+	}{envelope: Envelope{From: l.home.address(s), To: to}}
+	l.fillSync(&both.sync, s.Now, p)
+	both.envelope.Sync = &both.sync
+	return &both.envelope
 }
 
 // sync returns the state of the leg for the home of another seat.
 func (l *leg) sync(now Time, p *peer) *Sync {
-	m := &Sync{
+	m := new(Sync)
+	l.fillSync(m, now, p)
+	return m
+}
+
+func (l *leg) fillSync(m *Sync, now Time, p *peer) {
+	l.withholdsAck = false // each Sync has the acknowledgement
+	*m = Sync{
 		ID: l.callID(), Side: l.side, Version: l.version, Seen: p.version, Permitted: l.trust.permission == permitted,
 		Own: l.ownSeat(now), Yours: p.describe(now), Limit: l.limit,
 		End: l.finale.end, Done: l.stage == ended, Follows: l.finale.origin == endedByPeer, Event: l.finale.event,
@@ -222,5 +239,4 @@ func (l *leg) sync(now Time, p *peer) *Sync {
 	if l.link.awayAt != 0 {
 		m.AwayFor = now.Sub(l.link.awayAt)
 	}
-	return m
 }

@@ -20,6 +20,8 @@ type leg struct {
 	stage stage
 	// lacksMembers is set while only the directory has said that the call has further members; see claim_news.go.
 	lacksMembers bool
+	// withholdsAck is set while no Sync of this leg has acknowledged the other side's last change; see ack.go.
+	withholdsAck bool
 
 	identity ticket.Identity // of a call of two; see identity.go
 	directed *protocol.Role  // nil: the leg has no role; see role.go

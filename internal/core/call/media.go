@@ -40,7 +40,7 @@ func (l *leg) reportMedia(now Time, r *protocol.Leg) {
 	case l.group != nil:
 		l.group.notifySoon(now)
 	default:
-		l.changed()
+		l.mediaChanged()
 	}
 }
 

@@ -51,7 +51,7 @@ type peer struct {
 	done      bool     // its device no longer has to learn of this side's end
 	follows   bool     // see Sync.Follows
 	lacksLog  bool     // its last Sync has added no observations to the log; see retell.go
-	acked     bool     // its home has the current version of this leg
+	acked     bool     // its home has the current version of this leg, or asks until it has; see mediaChanged
 	// ackComing is set while the current version of this leg is on its way to a home that has the other leg, or the
 	// acknowledgement is on its way back. A reply to that home need not ask again. If one of the two is lost, the retry asks.
 	ackComing bool

@@ -16,7 +16,7 @@ func (h *Home) sendText(s *Step, m *protocol.CallMessage) {
 	l := h.find(m.ID)
 	if l == nil {
 		if m.Seq != 0 {
-			s.toDevice(h.session.Conn, &protocol.Talk{Error: &protocol.MessageError{
+			s.toDevice(h.session.Conn, protocol.Talk{Error: &protocol.MessageError{
 				ID: m.ID, Seq: m.Seq, Error: invitation.NotFound,
 			}})
 		}
@@ -100,7 +100,7 @@ func (h *Home) receivePeerText(s *Step, e *Envelope) {
 		return
 	}
 	h.inbox.expect(delivery{e.From, t.Stream, t.Seq})
-	s.toDevice(h.session.Conn, &protocol.Talk{Peer: &protocol.PeerMessage{
+	s.toDevice(h.session.Conn, protocol.Talk{Peer: &protocol.PeerMessage{
 		Peer: e.From.Device.User, Stream: t.Stream, Seq: t.Seq, Text: t.Text,
 	}})
 }
@@ -115,7 +115,7 @@ func (h *Home) sendReceipt(s *Step, r *protocol.PeerReceipt) {
 }
 
 func (h *Home) receiveReceipt(s *Step, e *Envelope) {
-	s.toDevice(h.session.Conn, &protocol.Talk{Receipt: &protocol.PeerReceipt{
+	s.toDevice(h.session.Conn, protocol.Talk{Receipt: &protocol.PeerReceipt{
 		Peer: e.From.Device.User, Stream: e.Receipt.Stream, Seq: e.Receipt.Seq, Offline: e.Receipt.Offline,
 	}})
 }
@@ -161,8 +161,13 @@ func (b *inbox) admit(u *unanswered, now Time, frames int) bool {
 	return true
 }
 
-// answered notes that the device is reading its messages.
-func (b *inbox) answered() { b.calls.frames, b.peers.frames = 0, 0 }
+// answered notes that the device is reading its messages. The inbox is then empty, unless it awaits a receipt.
+func (b *inbox) answered() {
+	b.calls.frames, b.peers.frames = 0, 0
+	if len(b.deliveries) == 0 {
+		b.until = 0
+	}
+}
 
 func (b *inbox) expect(d delivery) {
 	if len(b.deliveries) >= 2*maxUnanswered {
@@ -188,4 +193,13 @@ func (b *inbox) expire(now Time) {
 	if b.until <= now {
 		*b = inbox{}
 	}
+}
+
+// dropInboxAt returns when the inbox needs an Update; 0: never. Each input expires the inbox first, so the Update only
+// frees a Home that has nothing else to keep. During a call, a text therefore does not move the timer.
+func (h *Home) dropInboxAt() Time {
+	if len(h.legs) > 0 {
+		return 0
+	}
+	return h.inbox.until
 }

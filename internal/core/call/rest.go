@@ -10,8 +10,8 @@ import (
 )
 
 // A call of two rests while both devices are connected and both homes know each other's state. The homes then ask no
-// routine questions, because each has sent its leg under its node's lease. Such a leg repeats each change until it is
-// acknowledged, and is revoked when it stops doing that. Groups do not rest: their Syncs also spread the roster.
+// routine questions, because each has sent its leg under its node's lease. Such a leg makes sure that each change
+// arrives, and is revoked when it stops doing that. Groups do not rest: their Syncs also spread the roster.
 
 // auditEvery is how often a resting leg asks all the same, in case a revocation was forgotten.
 const auditEvery = 10 * time.Minute

@@ -147,7 +147,7 @@ func (s *Step) silence(conn uint64) time.Duration {
 	return s.Silence(conn)
 }
 
-func (s *Step) show(conn uint64, v *protocol.LegView) { s.toDevice(conn, &protocol.Talk{View: v}) }
+func (s *Step) show(conn uint64, v *protocol.LegView) { s.toDevice(conn, protocol.Talk{View: v}) }
 
 // showFirst is like show, but puts the view before all other messages of this step, except for a Welcome.
 func (s *Step) showFirst(conn uint64, v *protocol.LegView) {
@@ -158,7 +158,7 @@ func (s *Step) showFirst(conn uint64, v *protocol.LegView) {
 
 func (s *Step) send(e *Envelope) { s.Effects = append(s.Effects, Effect{Envelope: e}) }
 
-// passText is toDevice for a message of a call, with one allocation instead of three.
+// passText is toDevice for a message of a call, with one allocation instead of two.
 func (s *Step) passText(conn uint64, m protocol.CallMessage) {
 	if conn == 0 {
 		return
@@ -173,8 +173,14 @@ func (s *Step) passText(conn uint64, m protocol.CallMessage) {
 }
 
 // toDevice sends a message to a connection. If conn is 0, the message is dropped.
-func (s *Step) toDevice(conn uint64, t *protocol.Talk) {
-	if conn != 0 {
-		s.Out = append(s.Out, home.Effect{Conn: conn, ToDevice: &protocol.Down{Talk: t}})
+func (s *Step) toDevice(conn uint64, t protocol.Talk) {
+	if conn == 0 {
+		return
 	}
+	both := &struct {
+		down protocol.Down
+		talk protocol.Talk
+	}{talk: t}
+	both.down.Talk = &both.talk
+	s.Out = append(s.Out, home.Effect{Conn: conn, ToDevice: &both.down})
 }

@@ -138,6 +138,7 @@ func (l *leg) merge(s *Step, p *peer, e *Envelope) {
 	if in.WantReply {
 		p.planReply(s.Now, ordinary)
 	}
+	l.withholdsAck = in.WantReply && ordinary
 	if l.group != nil {
 		l.noteRosterFrom(s.Now, p, in)
 		l.mergeRoster(s, p, in)
@@ -239,7 +240,7 @@ func (l *leg) reseat(s *Step, p *peer, next peer, from *Envelope) {
 	next.certainty = seen
 	*p = next
 	if tell {
-		s.send(&Envelope{From: l.home.address(s), To: earlier, Sync: l.sync(s.Now, p)})
+		s.send(l.syncTo(s, p, earlier))
 	}
 }
 

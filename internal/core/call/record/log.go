@@ -77,6 +77,9 @@ func (g *Log) Enter(k Key) *Stay {
 	i, _ := slices.BinarySearchFunc(g.Stays, k, func(s Stay, k Key) int {
 		return cmp.Or(cmp.Compare(s.User, k.User), cmp.Compare(s.Number, k.Number))
 	})
+	if g.Stays == nil {
+		g.Stays = make([]Stay, 0, 2) // each call has at least two
+	}
 	g.Stays = slices.Insert(g.Stays, i, Stay{Key: k, Periods: make([]Period, 1)})
 	if k.Number == 0 {
 		g.Stays[i].Basis = Compared
