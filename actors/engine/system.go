@@ -210,12 +210,16 @@ type Stats struct {
 	Panics   uint64 // panics of behaviors, callbacks and directories since the start
 	Queued   int    // actors that wait for a worker
 	Overflow uint64 // how many times an actor had to wait behind Options.Backlog others
+
+	TimersSet uint64 // how many times a deadline was set or moved
+	Ticks     uint64 // how many deadlines have expired
 }
 
 // Stats returns the counts.
 func (s *System) Stats() Stats {
+	timers := s.wheel.Totals()
 	return Stats{
 		Live: int(s.live.Load()), Timers: s.wheel.Armed(), Panics: s.panics.Load(),
-		Queued: s.pool.queue.len(), Overflow: s.pool.overflow.Load(),
+		Queued: s.pool.queue.len(), Overflow: s.pool.overflow.Load(), TimersSet: timers.Set, Ticks: timers.Fired,
 	}
 }

@@ -17,7 +17,7 @@ func NewActors(stats func() homes.Stats) *Actors { return &Actors{stats} }
 var actorDescs = struct {
 	live, activated, refused, queued, overflow, timers, panics *prometheus.Desc
 	repeats, peerDelay, upkeepWaiting, upkeepDelay             *prometheus.Desc
-	leaseLapses, auditFindings                                 *prometheus.Desc
+	leaseLapses, auditFindings, timerChanges                   *prometheus.Desc
 }{
 	live: prometheus.NewDesc("ringfleet_actors",
 		"Live actors by kind: session is the state of one device, and arbiter is an invitation that a device has sent.",
@@ -30,6 +30,8 @@ var actorDescs = struct {
 		"How often an actor was queued behind 16,384 others.", nil,
 		nil),
 	timers: prometheus.NewDesc("ringfleet_timers", "Pending deadlines.", nil, nil),
+	timerChanges: prometheus.NewDesc("ringfleet_timer_changes_total",
+		"Deadlines of actors, by change: set (which includes a move) or expired.", []string{"change"}, nil),
 	panics: prometheus.NewDesc("ringfleet_actor_panics_total", "Panics of actors; each ended at most one invitation.",
 		nil, nil),
 	repeats: prometheus.NewDesc("ringfleet_message_repeats_total",
@@ -69,6 +71,8 @@ func (a *Actors) Collect(ch chan<- prometheus.Metric) {
 	gauge(d.queued, s.Engine.Queued)
 	counter(d.overflow, s.Engine.Overflow)
 	gauge(d.timers, s.Engine.Timers)
+	counter(d.timerChanges, s.Engine.TimersSet, "set")
+	counter(d.timerChanges, s.Engine.Ticks, "expired")
 	counter(d.panics, s.Engine.Panics)
 	counter(d.repeats, s.Pace.Repeats.Sent, "sent")
 	counter(d.repeats, s.Pace.Repeats.Held, "held")

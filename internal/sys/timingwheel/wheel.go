@@ -35,6 +35,7 @@ type Wheel[T any] struct {
 	mu      sync.Mutex
 	cursor  int64            // the last tick whose slot was visited
 	armed   int              // the number of armed timers
+	totals  Totals           // since the start
 	turning bool             // a turn is scheduled or running
 	stopped bool             // no more timers fire
 	rested  mono.Time        // when the wait for the next tick began
@@ -113,6 +114,7 @@ func (w *Wheel[T]) arm(t *Timer[T], deadline mono.Time) {
 	t.tick = tick
 	t.link(&w.slots[tick%slots])
 	w.armed++
+	w.totals.Set++
 	switch {
 	case w.stopped:
 	case !w.turning:
@@ -140,6 +142,19 @@ func (w *Wheel[T]) Armed() int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.armed
+}
+
+// Totals count the work of a wheel.
+type Totals struct {
+	Set   uint64 // how often a timer was set, or moved to another tick
+	Fired uint64
+}
+
+// Totals returns the counts since the wheel was created.
+func (w *Wheel[T]) Totals() Totals {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.totals
 }
 
 // Stop stops the wheel: no more timers fire.
@@ -236,6 +251,7 @@ func (w *Wheel[T]) fire() {
 			return
 		}
 		w.remove(t)
+		w.totals.Fired++
 		w.config.Expire(t.Owner)
 	}
 }

@@ -35,7 +35,7 @@ func TestAWholeCallsMessagesBetweenNodes(t *testing.T) {
 	want := map[string]int{
 		"home sync":       7,  // the handshake
 		"replicas":        8,  // copies of the invitation's location and outcome, and their acknowledgements
-		"call sync":       12, // 3 to pair the legs, 4 for the answer, 3 for the media, 2 for the hang-up
+		"call sync":       11, // 3 to pair the legs, 4 for the answer, 2 for the media, 2 for the hang-up
 		"call text":       36, // 18 texts. Each is acknowledged at once, because no earlier text is unacknowledged
 		"home register":   4,  // both users are busy, and then free
 		"home registered": 4,
@@ -62,7 +62,7 @@ func TestAWholeCallsFrames(t *testing.T) {
 		"> callMessage": 3, // two bundles; the second one acknowledges the first
 		"< callMessage": 3,
 	}
-	wantSyncs := 13 // 3 to pair the legs, 4 for the answer, 3 for the media, 3 for the hang-up
+	wantSyncs := 12 // 3 to pair the legs, 4 for the answer, 2 for the media, 3 for the hang-up
 	// With one thread, a client's writer runs only after its app has sent all texts.
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	synctest.Test(t, func(t *testing.T) {
@@ -81,6 +81,40 @@ func TestAWholeCallsFrames(t *testing.T) {
 	})
 }
 
+// TestAWholeCallsTimers counts the deadlines of all actors, until long after the hang-up. An expiry costs much more than
+// setting a timer, because it runs the actor.
+func TestAWholeCallsTimers(t *testing.T) {
+	for _, c := range []struct {
+		name                 string
+		nodes                []string
+		mostSet, mostExpired float64
+	}{
+		{"one node", []string{"a"}, 30, 2},
+		{"four nodes", []string{"a", "b", "c", "d"}, 31, 1},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+			synctest.Test(t, func(t *testing.T) {
+				pair := startPair(t, link.NetworkOptions{Fault: new(orderedNetwork).carry}, c.nodes...)
+				changes := func(change string) (sum float64) {
+					for _, node := range pair.nodes {
+						sum += metricOf(t, node, "ringfleet_timer_changes_total", change)
+					}
+					return sum
+				}
+				setBefore, expiredBefore := changes("set"), changes("expired")
+				pair.call(t)
+				time.Sleep(time.Minute)
+				set, expired := changes("set")-setBefore, changes("expired")-expiredBefore
+				t.Logf("a call sets %v timers, and %v expire", set, expired)
+				if set == 0 || set > c.mostSet || expired > c.mostExpired {
+					t.Errorf("want 1 to %v timers, of which at most %v expire", c.mostSet, c.mostExpired)
+				}
+			})
+		})
+	}
+}
+
 // TestAWholeCallsAllocations must not run in parallel, because it reads the heap profile of the process.
 func TestAWholeCallsAllocations(t *testing.T) {
 	if info, _ := debug.ReadBuildInfo(); slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
@@ -91,8 +125,8 @@ func TestAWholeCallsAllocations(t *testing.T) {
 		nodes []string
 		most  int64
 	}{
-		{"one node", []string{"a"}, 720},
-		{"four nodes", []string{"a", "b", "c", "d"}, 1_590},
+		{"one node", []string{"a"}, 700},
+		{"four nodes", []string{"a", "b", "c", "d"}, 1_540},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			// The pools have a part for each processor, and a garbage collection empties them.
@@ -130,6 +164,7 @@ var renewsLeases = regexp.MustCompile(`^internal/(core/lease\.|peer/peerwire\.(p
 
 // callingPair is two clients that call each other as the SDKs' connect does, in JSON.
 type callingPair struct {
+	nodes          []*ringfleet.Node
 	caller, callee *client.Client
 	rings          chan *client.Call
 	frames         frameCounter
@@ -202,7 +237,7 @@ func startPair(t *testing.T, options link.NetworkOptions, names ...string) *call
 			}
 		}
 	}
-	p := &callingPair{rings: make(chan *client.Call, 1)}
+	p := &callingPair{nodes: nodes, rings: make(chan *client.Call, 1)}
 	p.caller = dialCounted(t, nodes[0], ownedBy(2, "alice"), &p.frames)
 	p.callee = dialCounted(t, nodes[1%len(nodes)], ownedBy(3, "bob"), &p.frames)
 	p.callee.OnCall(func(call *client.Call) { p.rings <- call })
