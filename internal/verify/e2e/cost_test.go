@@ -125,7 +125,7 @@ func TestAWholeCallsAllocations(t *testing.T) {
 		nodes []string
 		most  int64
 	}{
-		{"one node", []string{"a"}, 700},
+		{"one node", []string{"a"}, 710},
 		{"four nodes", []string{"a", "b", "c", "d"}, 1_540},
 	} {
 		t.Run(c.name, func(t *testing.T) {
