@@ -12,8 +12,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// signer makes the credentials for one secret. It reuses its HMACs, because setting up the key costs more than signing a
-// name.
+// signer makes the credentials for one secret. It reuses its HMACs, because setting up the key costs more than signing
+// a name.
 type signer struct {
 	secret []byte
 
@@ -23,7 +23,8 @@ type signer struct {
 	scratch   []byte
 }
 
-// credentials returns a TURN user name that is valid until a Unix time, and its password. It is safe for concurrent use.
+// credentials returns a TURN user name that is valid until a Unix time, and its password. It is safe for concurrent
+// use.
 //
 // The name is a pseudonym, because TURN sends it unencrypted and user ids are often phone numbers. The pseudonym is the
 // same in all calls of a user, so that the server's quota for each user applies.

@@ -38,8 +38,8 @@ func (p *peer) planReply(now Time, ordinary bool) {
 	}
 }
 
-// mediaChanged is [leg.changed] for the media, the hold and the inputs in a call of two. If the Sync with that change is
-// also the first acknowledgement of the other side's change, it needs no reply. The other home repeats its own Sync
+// mediaChanged is [leg.changed] for the media, the hold and the inputs in a call of two. If the Sync with that change
+// is also the first acknowledgement of the other side's change, it needs no reply. The other home repeats its own Sync
 // until it has that acknowledgement, and each repeat shows which version of this leg it has.
 //
 // The reply is still needed while it has to bring back this seat's clock (checkClocks), and after any other change.

@@ -81,8 +81,8 @@ func TestAWholeCallsFrames(t *testing.T) {
 	})
 }
 
-// TestAWholeCallsTimers counts the deadlines of all actors, until long after the hang-up. An expiry costs much more than
-// setting a timer, because it runs the actor.
+// TestAWholeCallsTimers counts the deadlines of all actors, until long after the hang-up. An expiry costs much more
+// than setting a timer, because it runs the actor.
 func TestAWholeCallsTimers(t *testing.T) {
 	for _, c := range []struct {
 		name                 string
