@@ -62,6 +62,7 @@ function recorder() {
     const { local, remote } = answer ?? frame;
     const view = local ?? remote;
     if (view) views.push((newest[`view ${view.callee ?? view.caller!}`] = normalized(view)));
+    if (frame.welcome) newest.tookLegs = frame.welcome.tookLegs;
     if (answer) newest.error = answer.error;
     // Both sides end the legs of a call that was not accepted, and either of them may be first.
     const notAccepted = leg?.end?.reason === "CALL_END_REASON_NOT_ACCEPTED";

@@ -54,6 +54,8 @@ export interface Leg {
   settled: boolean;
   /** The leg must be sent again, because the node lacks its current state. */
   changed: boolean;
+  /** The last Login has the leg, and no Welcome has come since. */
+  inLogin?: boolean;
   /** The call grace of the last node to which the leg was sent, or 0 if it was never sent. */
   graceMs: number;
   /** How long that node keeps a call with media. */
@@ -197,7 +199,8 @@ export function takeSeat(
   noteNode(leg, node);
 }
 
-function noteNode(leg: Leg, { callGraceMs = 0, maxAbsenceMs = 0 }: Welcome) {
+/** Notes that this node has the leg. */
+export function noteNode(leg: Leg, { callGraceMs = 0, maxAbsenceMs = 0 }: Welcome): void {
   leg.graceMs = callGraceMs;
   leg.maxAbsenceMs = maxAbsenceMs;
   leg.awayAt = leg.sleptMs = 0;

@@ -59,6 +59,8 @@ export interface LiveCall {
   receiveMessage(message: CallMessage): void;
   /** Whether the call waits for the node to acknowledge a message or a hang-up. */
   waiting(): boolean;
+  /** The leg with the user who has accepted. Until a user accepts, it is the first leg. */
+  mainLeg(): Leg;
   /** The leg of an answered call, if a node knows it. */
   answeredLeg(): LegFrame | undefined;
   /** The times at which the node may give up the answered call of this disconnected device. */
@@ -287,6 +289,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     const next = legs.advance(leg, now());
     if (next) wakeAt(next);
     if (leg.end) sendAcks(leg, Infinity);
+    if (leg.inLogin && leg.changed) session.outdateLogin();
     const node = session.welcome();
     if (node && legs.takeChange(leg, node)) {
       host.route(id, live);
@@ -687,6 +690,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
       if (!leg.end) return !!legs.peerStream(leg)?.repeatAt;
       return !!leg.answeredAt && !leg.settled && now() < leg.endedAt + leg.graceMs;
     },
+    mainLeg: () => main.leg,
     answeredLeg: () => (main.leg.answeredAt && main.leg.graceMs ? frameOf(main.leg) : undefined),
     deadlines() {
       const { leg } = main;

@@ -17,6 +17,7 @@ import { endSession, hangUpWaitMs, logOut, markAway } from "./leg.js";
 import type { Leg } from "./leg.js";
 import { newLiveCall } from "./live-call.js";
 import type { CallHost, LiveCall } from "./live-call.js";
+import { loginLegs, welcomeLeg } from "./login-legs.js";
 import { isGroup } from "./members.js";
 import { rivalryOf } from "./rivals.js";
 import type { Session } from "../session/session.js";
@@ -180,6 +181,7 @@ export function newPhone(host: PhoneHost) {
     active: () => Array.from(all).some((live) => live.waiting()),
     needsConnection: () => all.size > 0,
     legs: () => Array.from(all).flatMap((live) => live.answeredLeg() ?? []),
+    loginLegs: (room) => loginLegs(Array.from(all), room),
     hasMedia: () => Array.from(all).some((live) => live.hasMedia()),
     loggingOut() {
       if (host.joinable()) all.forEach(leave);
@@ -196,7 +198,7 @@ export function newPhone(host: PhoneHost) {
       // leg.
       else if (messageError?.error?.endsWith("NOT_FOUND")) live.apply(reportAgain);
     },
-    welcomed: () => all.forEach((live) => live.apply(reportAgain)),
+    welcomed: (welcome) => all.forEach((live) => live.apply((leg) => welcomeLeg(leg, welcome))),
     disconnected(since, sleptMs) {
       all.forEach((live) => live.apply((leg) => markAway(leg, since, sleptMs)));
     },

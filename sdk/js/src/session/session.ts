@@ -81,6 +81,8 @@ export interface Extension {
   needsConnection?(): boolean;
   /** The legs that a node must know to end the calls of this device. */
   legs?(): LegFrame[];
+  /** The legs for a resuming Login that is about to be sent. They must fit into `room` bytes. */
+  loginLegs?(room: number): LegFrame[];
   /** Whether people may still talk, so that rejected tokens must not end the session. */
   hasMedia?(): boolean;
   /** The Logout that the application has asked for is about to be sent. */
@@ -214,7 +216,11 @@ export function newSession(host: SessionHost) {
   let maybeSlept = false;
   /** The node has said that the Login of this connection waits in its queue. */
   let queued = false;
-  /** The node of this connection knows that the client is active. */
+  /** The last Login has said that the client is active. */
+  let claimedActive = false;
+  /** A leg in the last Login has changed since. */
+  let loginOutdated = false;
+  /** A Hurry was sent on this connection. */
   let hurried = false;
   /** The milliseconds of possible sleep that the extensions have not been told of. */
   let slept = 0;
@@ -322,7 +328,7 @@ export function newSession(host: SessionHost) {
     socket = welcome = iceOfRing = undefined;
     opening = [];
     attemptUntil = openAnotherAt = renewAt = 0;
-    maybeSlept = queued = false;
+    maybeSlept = queued = hurried = false;
     liveness.closed();
     if (renewal) renewal({}); // the next Login brings the new token
     renewal = undefined;
@@ -389,9 +395,10 @@ export function newSession(host: SessionHost) {
         opening.splice(0).forEach((other) => {
           if (other !== s) other.close();
         });
-        const frame = loginFrame(token);
+        const frame = withLegs(loginFrame(token), token);
         announcedGroups = !!frame.groups;
-        hurried = !!frame.active;
+        claimedActive = !!frame.active;
+        loginOutdated = false;
         sendNow({ login: frame }, { login: { ...frame, token } });
       });
       s.onmessage = ifCurrent((event: { data: string }) => {
@@ -433,7 +440,7 @@ export function newSession(host: SessionHost) {
   /**
    * Returns the Login without its token. From the first Welcome on it names the user, so that no token can change that.
    */
-  const loginFrame = (token = "", maxBytes = lastWelcome?.maxFrameBytes || defaultMaxFrame): Login => {
+  const loginFrame = (token = "", maxBytes = maxFrameBytes()): Login => {
     checkSleep();
     const setting = busy.forLogin();
     const frame = { minVersion: 1, maxVersion: 1, user: user() || undefined, device: host.device, heartbeat: true };
@@ -452,6 +459,16 @@ export function newSession(host: SessionHost) {
       ...invitations.words(lingerTime(), room),
     };
   };
+
+  /** Adds the legs to a resuming Login. They get only the room that the reports have left. */
+  const withLegs = (frame: Login, token?: string): Login => {
+    if (!frame.resume) return frame;
+    const room = maxFrameBytes() - jsonBytes({ login: { ...frame, token } });
+    const legs = extensions.flatMap((e) => e.loginLegs?.(room) ?? []);
+    return legs.length ? { ...frame, legs } : frame;
+  };
+
+  const maxFrameBytes = () => lastWelcome?.maxFrameBytes || defaultMaxFrame;
 
   const user = () => lastWelcome?.user || host.user;
 
@@ -613,9 +630,11 @@ export function newSession(host: SessionHost) {
       });
   };
 
-  /** Asks for a better place in the node's queue if the client has become active since its Login. */
+  /** Tells the node if the client has become active since its Login, or if a leg in that Login has changed. */
   const hurryInQueue = () => {
-    if (!queued || welcome || hurried || !active()) return;
+    if (!queued || welcome || hurried) return;
+    const becameActive = !claimedActive && active();
+    if (!becameActive && !loginOutdated) return;
     hurried = true;
     sendNow({ hurry: {} });
   };
@@ -843,6 +862,12 @@ export function newSession(host: SessionHost) {
 
     extend(extension: Extension) {
       extensions.push(extension);
+    },
+
+    /** A leg in the last Login has changed. If that Login still waits, the node must ignore its legs. */
+    outdateLogin() {
+      loginOutdated = true;
+      hurryInQueue();
     },
 
     /** The Welcome of the connection; undefined while there is none. */

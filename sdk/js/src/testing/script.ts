@@ -6,7 +6,7 @@
 
 import { checkId } from "../wire/check.js";
 import { End } from "../wire/endings.js";
-import type { ClientFrame, Login, Report, Request } from "../wire/frames.js";
+import type { ClientFrame, LegFrame, Login, Report, Request } from "../wire/frames.js";
 import { isActive, ScriptedPeer, sideOf } from "./peer.js";
 import type { Peer, PeerProfile, ScriptedCall, Stage } from "./peer.js";
 import type { Ring } from "./ring.js";
@@ -54,6 +54,8 @@ export function newScript(tokenUser: string): Script {
 
   const report = (word: Report) => callOf(word)?.ring.report(word);
 
+  const receiveLeg = (leg: LegFrame) => callOf(leg)?.talk.receiveLeg(leg);
+
   function setAway(away: boolean) {
     isAway = away;
     for (const call of calls.values()) {
@@ -72,13 +74,15 @@ export function newScript(tokenUser: string): Script {
     loggedIn = false;
   }
 
-  function login({ user, resume, words = [] }: Login) {
+  function login({ user, resume, words = [], legs = [] }: Login) {
+    const tookLegs = resume && loggedIn && legs.length > 0;
     if (!resume) endSession();
     loggedIn = true;
     setAway(false);
-    wire.send({ welcome: { ...welcome, user: user || tokenUser, stamp: "1" } });
+    wire.send({ welcome: { ...welcome, user: user || tokenUser, stamp: "1", ...(tookLegs && { tookLegs }) } });
     words.forEach(report);
     for (const { ring } of calls.values()) if (!ring.settled) ring.show();
+    if (tookLegs) legs.forEach(receiveLeg);
   }
 
   function logout() {
@@ -111,7 +115,7 @@ export function newScript(tokenUser: string): Script {
     else if (refuse) callOf(refuse)?.ring.request("refuse", refuse);
     else if (cancel) callOf(cancel)?.ring.request("cancel", cancel);
     else if (query) callOf(query)?.ring.answer(query);
-    else if (leg) callOf(leg)?.talk.receiveLeg(leg);
+    else if (leg) receiveLeg(leg);
     else if (callMessage) callOf(callMessage)?.talk.receiveMessage(callMessage);
     else {
       const answer = reject(frame);

@@ -134,6 +134,7 @@ export interface Welcome {
   deletesCalls?: boolean;
   takesBundles?: boolean;
   iceWithRings?: boolean;
+  tookLegs?: boolean;
   ice?: boolean;
   history?: boolean;
   callGraceMs?: number;
@@ -429,6 +430,7 @@ export interface Login {
   inCall?: boolean;
   active?: boolean;
   busy?: BusyFrame;
+  legs?: LegFrame[];
 }
 
 /** A frame from the device. Exactly one field is set. */
