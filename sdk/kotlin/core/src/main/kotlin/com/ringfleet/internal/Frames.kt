@@ -147,6 +147,7 @@ internal class Welcome(json: Json = Json.EMPTY) {
     val hasIce = json.boolean("ice")
     val iceWithRings = json.boolean("iceWithRings")
     val takesBundles = json.boolean("takesBundles")
+    val tookLegs = json.boolean("tookLegs")
     val pushApps = json.children("pushApps").map { PushApp(it.string("name"), it.string("provider")) }
 }
 

@@ -122,6 +122,9 @@ internal class Leg(
 
     val side = sideName(record.isCaller)
     val isAnswered: Boolean get() = answeredAt != null
+
+    /** Whether the leg is answered, has no end, and was sent to a node before. */
+    val goesOn: Boolean get() = isAnswered && end == null && graceMs > 0
     val peerStream: Stream? get() = streams[peerDevice]
 
     /** Whether this caller has confirmed an accept in a call of two. */
@@ -297,7 +300,8 @@ internal class Leg(
         if (meter.reason != before) changed = true
     }
 
-    private fun noteSent() {
+    /** Notes that the node of the last Welcome has the leg. */
+    fun noteSent() {
         graceMs = record.session.lastWelcome.callGraceMs
         maxAbsenceMs = record.session.lastWelcome.maxAbsenceMs
         awayAt = null
@@ -324,7 +328,7 @@ internal class Leg(
         }
     }
 
-    private fun frame(end: LegEnd?): Json {
+    fun frame(end: LegEnd?): Json {
         val fields = Json.of(
             "invitationId" to id,
             "legId" to legId,

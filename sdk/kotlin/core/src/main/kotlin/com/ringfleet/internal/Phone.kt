@@ -18,6 +18,7 @@ internal class Phone(val session: Session, val limits: MessageLimits, val querie
 
     /** The hang-ups that a new invitation waits for, because its callee may still be busy with this device. */
     private val hangUps = mutableSetOf<Promise<Unit>>()
+    private val loginLegs = LoginLegs()
 
     val calls = Observed<List<Call>>(loop, emptyList())
     val turnedAway = Emitter<TurnedAway>(loop)
@@ -28,6 +29,7 @@ internal class Phone(val session: Session, val limits: MessageLimits, val querie
     override val needsConnection: Boolean get() = all.any { it.state != CallState.ENDED } || isActive
     override val graceMs: Long? get() = all.filter { it.isEngaged }.minOfOrNull { it.main.allowedAbsenceMs }
     override val hasMedia: Boolean get() = all.any { it.state == CallState.ACTIVE && it.media.hasConnected }
+    override val isLoginOutdated: Boolean get() = loginLegs.isOutdated
 
     /** Finds a call by the id of its invitation or of its group. */
     fun activeCall(id: String): LiveCall? =
@@ -137,7 +139,12 @@ internal class Phone(val session: Session, val limits: MessageLimits, val querie
         }
     }
 
-    override fun welcomed(welcome: Welcome) = changeLegs { it.changed = true }
+    override fun resumeFields(room: Long) = loginLegs.take(all.map { it.main }, room)
+
+    override fun welcomed(welcome: Welcome) {
+        changeLegs { loginLegs.welcome(it, welcome) }
+        loginLegs.clear()
+    }
 
     override fun disconnected(since: Long, sleptMs: Long) = changeLegs { it.markAway(since, sleptMs) }
 
@@ -148,7 +155,10 @@ internal class Phone(val session: Session, val limits: MessageLimits, val querie
 
     override fun tick() = all.toList().forEach(LiveCall::update)
 
-    override fun ended(error: RingfleetException) = changeLegs { if (it.record.expected == null) it.endSession() }
+    override fun ended(error: RingfleetException) {
+        loginLegs.clear()
+        changeLegs { if (it.record.expected == null) it.endSession() }
+    }
 
     private fun changeLegs(change: (Leg) -> Unit) = all.toList().forEach { it.changeLegs(change) }
 

@@ -20,6 +20,12 @@ internal interface SessionPart {
     /** Whether it has a call whose media has connected. Then refused tokens do not end the session. */
     val hasMedia: Boolean get() = false
 
+    /** Whether a leg that it has put into the last Login has changed since. */
+    val isLoginOutdated: Boolean get() = false
+
+    /** Returns its fields for a resuming Login that is about to be sent. They must fit into [room] bytes. */
+    fun resumeFields(room: Long): Json = Json.EMPTY
+
     fun receive(frame: Json) = Unit
 
     /** The Logout is the next frame. */
@@ -116,7 +122,10 @@ internal class Session(
     /** The node has said that the Login of this connection waits in its queue. */
     private var isQueued = false
 
-    /** The node of this connection knows that the client is active. */
+    /** The last Login has said that the client is active. */
+    private var hasClaimedActive = false
+
+    /** A Hurry was sent on this connection. */
     private var hasHurried = false
     private var attemptUntil = NEVER
     private var logoutUntil = NEVER
@@ -265,16 +274,18 @@ internal class Session(
         if (primary?.run { loop.read { state != ConnectionState.DISCONNECTED } } == true) return abandon()
         liveness.opened(afterMs)
         checkSleep()
-        hasHurried = isActive
+        hasClaimedActive = isActive
         var login = Json.of("minVersion" to 1, "maxVersion" to 1, "user" to user, "device" to device) +
             Json.of("token" to token, "heartbeat" to true, "busy" to busy.remaining(), "groups" to allowsGroups) +
             Json.of("obeysRelayOnly" to true, "takesBundles" to true, "takesIce" to true) +
-            Json.of("waits" to true, "active" to hasHurried, "inCall" to parts.any { it.graceMs != null }) + profile
+            Json.of("waits" to true, "active" to hasClaimedActive) +
+            Json.of("inCall" to parts.any { it.graceMs != null }) + profile
         if (primary != null) login += Json.of("resume" to true)
         resumable?.let { last ->
             login += Json.of("resume" to true, "stamp" to last.stamp, "missedWelcomes" to missedWelcomes++)
-            val room = last.maxFrameBytes - login.toString().sumOf(::utf8Bytes) - LOGIN_SLACK_BYTES
-            login += invitations.records.loginReports(last.lingerMs, room)
+            fun room() = last.maxFrameBytes - login.toString().sumOf(::utf8Bytes) - LOGIN_SLACK_BYTES
+            login += invitations.records.loginReports(last.lingerMs, room())
+            parts.forEach { login += it.resumeFields(room()) }
         }
         dialer.send(Json.of("login" to login))
     }
@@ -386,6 +397,7 @@ internal class Session(
         welcome = null
         iceOfRing = null
         isQueued = false
+        hasHurried = false
         attemptUntil = NEVER
         liveness.closed()
         tokens.closed()
@@ -462,10 +474,12 @@ internal class Session(
         parts.forEach { it.tick() }
     }
 
-    /** Asks for a better place in the node's queue if the client has become active since its Login. */
+    /** Tells the node if the client has become active since its Login, or if a leg in that Login has changed. */
     private fun hurryInQueue() {
         val mayHurry = isQueued && welcome == null && !hasHurried
-        if (!mayHurry || !isActive) return
+        if (!mayHurry) return
+        val becameActive = !hasClaimedActive && isActive
+        if (!becameActive && parts.none { it.isLoginOutdated }) return
         hasHurried = true
         dialer.send(Json.of("hurry" to Json.EMPTY))
     }
