@@ -65,6 +65,8 @@ final class Leg {
     /// The stream to the device whose accept a caller has confirmed.
     var confirmedStream: MessageStream? { invitation.machine.confirmedDevice.flatMap { streams[$0] } }
     var isPeerHeld: Bool { roster?.isHeldByAll ?? peerInputs.isHeld }
+    /// Whether the leg is answered, has no end, and was sent to a node before.
+    var goesOn: Bool { answeredAt != nil && end == nil && grace != nil }
 
     var maySendEarlyOffer: Bool {
         guard invitation.direction == .outgoing, roster == nil else { return false }
@@ -146,9 +148,14 @@ final class Leg {
     func takeFrame(for node: Welcome?, at now: Duration) -> LegFrame? {
         guard let node, needsReport, !invitationID.isEmpty, !isSettled else { return nil }
         needsReport = false
+        noteSent(to: node)
+        return frame(end: end, at: now)
+    }
+
+    /// Notes that this node has the leg.
+    func noteSent(to node: Welcome) {
         (grace, maxAbsence) = (node.callGrace, node.maxAbsence)
         awayAt = nil
-        return frame(end: end, at: now)
     }
 
     /// Returns the frame that precedes a Logout. It leaves a joinable call, whose seat would otherwise wait for a new
@@ -269,7 +276,7 @@ final class Leg {
         if end == nil { setEnd(ownEnd(.loggedOut, at: min(now, absence?.lastContact ?? now)), at: now) }
     }
 
-    private func frame(end: LegEnd?, at now: Duration) -> LegFrame {
+    func frame(end: LegEnd?, at now: Duration) -> LegFrame {
         var frame = LegFrame(
             invitationId: invitationID, legId: id, side: invitation.direction.side, peer: invitation.peer,
             peerDevice: peerDevice, peerSeen: (peerStream != nil).ifSet, answered: (answeredAt != nil).ifSet,

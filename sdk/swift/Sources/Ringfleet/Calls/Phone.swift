@@ -19,6 +19,7 @@ final class Phone: SessionPart {
     private var past: [CallRecord] = []
     /// The groups that have live invitations.
     private var groups: [GroupRecord] = []
+    private var loginLegs = LoginLegs()
 
     init(core: Core) {
         self.core = core
@@ -173,15 +174,17 @@ final class Phone: SessionPart {
     var allowsGroups: Bool { wantsGroups ?? (handlesGroups && wantsJoins != false) }
     var isJoinable: Bool { allowsGroups || (wantsJoins ?? handlesGroups) }
     var needsNewLogin: Bool { allowsGroups && !hasAnnouncedGroups }
+    var isLoginOutdated: Bool { loginLegs.isOutdated }
 
     func prepare(_ login: inout Login) {
         hasAnnouncedGroups = allowsGroups
         login.groups = allowsGroups.ifSet
         login.inCall = all.contains(where: \.isEngaged).ifSet
+        loginLegs.add(legs, to: &login, maxBytes: core.session.maxFrameBytes, at: core.scheduler.now)
     }
 
     func welcomed(_ welcome: Welcome) {
-        for leg in legs { leg.needsReport = true }
+        loginLegs.welcome(legs, by: welcome)
     }
 
     func disconnected(since: Duration) {

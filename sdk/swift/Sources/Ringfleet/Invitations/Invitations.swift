@@ -199,7 +199,7 @@ final class Invitations: SessionPart {
             .filter { !$0.machine.isSettled && now <= ($0.endedAt ?? now) + session.linger }
             .sorted { $0.isDecisive == $1.isDecisive ? $0.position < $1.position : $0.isDecisive }
         let fieldNames = 64
-        var room = Int(clamping: session.lastWelcome?.maxFrameBytes ?? 131_072) - login.json.count - fieldNames
+        var room = session.maxFrameBytes - login.json.count - fieldNames
         var reports: [Report] = []
         unreported = []
         for record in unsettled {

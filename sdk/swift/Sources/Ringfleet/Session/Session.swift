@@ -51,7 +51,9 @@ final class Session {
     private var missedWelcomes = 0
     /// When the node last said that the Login of this connection waits in its queue.
     private var queuedAt: Duration?
-    /// The node of this connection knows that the client is active.
+    /// The last Login has said that the client is active.
+    private var hasClaimedActive = false
+    /// A Hurry was sent on this connection.
     private var hasHurried = false
     /// The device has slept, and the probe that shows whether the connection has survived is unanswered.
     private var isInDoubt = false
@@ -74,6 +76,7 @@ final class Session {
     var user: String? { lastWelcome?.user?.nonEmpty ?? requestedUser }
     var heardAt: Duration { liveness.heardAt }
     var linger: Duration { Duration(wire: lastWelcome?.timers?.lingerMs) ?? .seconds(300) }
+    var maxFrameBytes: Int { Int(clamping: lastWelcome?.maxFrameBytes ?? 131_072) }
     /// Whether the app may send requests.
     var isOpen: Bool { lastWelcome != nil && logout == nil }
     var mayShowOffers: Bool { logout == nil && !isInDoubt }
@@ -174,13 +177,10 @@ final class Session {
         if welcome == nil, let connection, scheduler.isDue((queuedAt ?? connection.beganAt) + Self.attemptTime) {
             lost(Loss(error: .timeout))
         }
-        if welcome == nil && queuedAt != nil && !hasHurried && isActive {
-            hasHurried = true
-            connection?.send(FrameKind.hurry.encode(Empty()))
-        }
         if !isLoginPaused && scheduler.isDue(retries.nextAt) { connect() }
         connection?.tick()
         for part in parts { part.tick() }
+        hurryInQueue()
         tickLogout()
         tickBackground()
         guard welcome != nil else { return }
@@ -193,6 +193,15 @@ final class Session {
         case nil:
             break
         }
+    }
+
+    /// Tells the node if the client has become active since its Login, or if a leg in that Login has changed.
+    private func hurryInQueue() {
+        guard welcome == nil, queuedAt != nil, !hasHurried else { return }
+        let becameActive = !hasClaimedActive && isActive
+        guard becameActive || parts.contains(where: \.isLoginOutdated) else { return }
+        hasHurried = true
+        connection?.send(FrameKind.hurry.encode(Empty()))
     }
 
     private func tickLogout() {
@@ -256,6 +265,7 @@ final class Session {
         welcome = nil
         iceOfRing = nil
         queuedAt = nil
+        hasHurried = false
         isInDoubt = false
         liveness.closed()
     }
@@ -279,8 +289,8 @@ final class Session {
             login.missedWelcomes = missedWelcomes > 0 ? missedWelcomes : nil
             missedWelcomes += 1
         }
-        hasHurried = isActive
-        login.active = hasHurried.ifSet
+        hasClaimedActive = isActive
+        login.active = hasClaimedActive.ifSet
         for part in parts { part.prepare(&login) }
         connection?.send(FrameKind.login.encode(login))
     }

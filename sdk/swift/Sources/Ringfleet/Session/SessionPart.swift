@@ -12,6 +12,8 @@ protocol SessionPart: AnyObject {
     var hasMedia: Bool { get }
     /// Whether it has changed in a way that only a Login can tell the node.
     var needsNewLogin: Bool { get }
+    /// Whether a leg that it has put into the last Login has changed since.
+    var isLoginOutdated: Bool { get }
     var logoutReadiness: LogoutReadiness { get }
 
     /// Adds its state to a Login.
@@ -40,6 +42,7 @@ extension SessionPart {
     var wantsLogin: Bool { false }
     var hasMedia: Bool { false }
     var needsNewLogin: Bool { false }
+    var isLoginOutdated: Bool { false }
     var logoutReadiness: LogoutReadiness { .ready }
 
     func prepare(_ login: inout Login) {}

@@ -47,6 +47,7 @@ struct Login: Encodable {
     var busy: BusyFrame?
     var inCall: Bool?
     var active: Bool?
+    var legs: [LegFrame]?
 }
 
 /// The frame `Word`. Exactly one field beside the id is set.

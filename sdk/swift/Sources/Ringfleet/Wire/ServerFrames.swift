@@ -77,6 +77,7 @@ struct Welcome: Decodable {
     var ice: Bool?
     var iceWithRings: Bool?
     var takesBundles: Bool?
+    var tookLegs: Bool?
     var callGraceMs: UInt32?
     var maxAbsenceMs: UInt32?
     var maxMessageBytes: UInt32?
