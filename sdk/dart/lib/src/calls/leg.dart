@@ -87,6 +87,9 @@ final class Leg {
   /// Whether the leg must be sent again, because the node lacks its current state.
   bool changed = false;
 
+  /// Whether the last Login has the leg, and no Welcome has come since.
+  bool inLogin = false;
+
   /// The other side's device. For a caller it is not set until the call is answered.
   String? _peerDevice;
   var _peerUnsupported = false;
@@ -112,6 +115,9 @@ final class Leg {
     (final start?, final limit?) => start + limit,
     _ => null,
   };
+
+  /// Whether the leg is answered, has no end, and was sent to a node before.
+  bool get goesOn => answeredAt != null && end == null && _node != null;
 
   bool get peerHeld => roster?.allHold ?? peerSwitches.flag('hold');
 
@@ -380,37 +386,44 @@ final class Leg {
   Frame? takeFrame(Welcome node, Frame seat, int now) {
     if (!changed || id.isEmpty || settled) return null;
     changed = false;
+    noteSent(node);
+    return frame(seat, now);
+  }
+
+  /// Notes that [node] has the leg.
+  void noteSent(Welcome node) {
     _node = node;
     _away = null;
-    return {
-      'invitationId': id,
-      'legId': legId,
-      'side': side.wireName,
-      'peer': record.peer,
-      'peerDevice': _peerDevice,
-      'peerSeen': peerExchange != null,
-      'answered': answeredAt != null,
-      'busy': _busy,
-      'takesEarlyOffer': takesEarlyOffer,
-      'group': roster?.fields,
-      'talkMs': talkMs(now),
-      if (answeredAt case final start?) ...{
-        'keepsTicket': true,
-        'ticket': _ticket,
-        'quality': quality?.fields(end == null ? now : endedAt),
-        ...media.fields(start),
-        ...seat,
-      },
-      if (end case LegEnd(:final reason, :final by, :final text, :final talkMs, :final timeLimit))
-        'end': {
-          'reason': 'CALL_END_REASON_${reason.name}',
-          'by': by,
-          'text': text,
-          'talkMs': talkMs,
-          'timeLimit': timeLimit,
-        },
-    };
   }
+
+  Frame frame(Frame seat, int now) => {
+    'invitationId': id,
+    'legId': legId,
+    'side': side.wireName,
+    'peer': record.peer,
+    'peerDevice': _peerDevice,
+    'peerSeen': peerExchange != null,
+    'answered': answeredAt != null,
+    'busy': _busy,
+    'takesEarlyOffer': takesEarlyOffer,
+    'group': roster?.fields,
+    'talkMs': talkMs(now),
+    if (answeredAt case final start?) ...{
+      'keepsTicket': true,
+      'ticket': _ticket,
+      'quality': quality?.fields(end == null ? now : endedAt),
+      ...media.fields(start),
+      ...seat,
+    },
+    if (end case LegEnd(:final reason, :final by, :final text, :final talkMs, :final timeLimit))
+      'end': {
+        'reason': 'CALL_END_REASON_${reason.name}',
+        'by': by,
+        'text': text,
+        'talkMs': talkMs,
+        'timeLimit': timeLimit,
+      },
+  };
 
   LegEnd _ownEnd(CallEndReason reason, int until, [String text = '']) => (
     reason: reason,

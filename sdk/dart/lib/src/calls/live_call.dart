@@ -90,6 +90,12 @@ final class LiveCall implements Call {
 
   Leg get leg => _main;
 
+  Frame get legFrame => _main.frame(_seatFields, _now);
+
+  Frame get _seatFields => {
+    if (_phone.joinable) ...{'joinable': true, 'video': video, 'channelId': channelId},
+  };
+
   /// The [dialedAddress], while the app sees it instead of the users who ring for it.
   String? get shownAddress => record is Outgoing && _main.answeredAt == null ? dialedAddress : null;
 
@@ -420,11 +426,9 @@ final class LiveCall implements Call {
       ..followQuality(_now);
     if (leg.advance(_now) case final next?) _session.scheduler.wakeAt(next);
     if (leg.end != null) _sendAcks(leg, onlyDue: false);
+    if (leg.inLogin && leg.changed) _session.outdateLogin();
     if (_session.welcome case final node? when leg.changed) {
-      final seat = {
-        if (_phone.joinable) ...{'joinable': true, 'video': video, 'channelId': channelId},
-      };
-      if (leg.takeFrame(node, seat, _now) case final frame?) _session.send({'leg': frame});
+      if (leg.takeFrame(node, _seatFields, _now) case final frame?) _session.send({'leg': frame});
     }
     if (leg.end != null && leg.settled) _open.remove(leg);
   }

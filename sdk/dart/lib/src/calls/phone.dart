@@ -15,6 +15,7 @@ import '../wire/welcome.dart';
 import 'leg.dart';
 import 'limits.dart';
 import 'live_call.dart';
+import 'login_legs.dart';
 
 /// All calls of one client, and the rules between them (docs/clients/protocol-calls.md, "Several calls on one device").
 final class Phone extends SessionPart {
@@ -227,6 +228,7 @@ final class Phone extends SessionPart {
     'groups': _announcedGroups = groups,
     'obeysRelayOnly': true,
     'inCall': _engaged.isNotEmpty,
+    if (resume) ...loginLegs(_all, room),
   };
 
   @override
@@ -263,7 +265,7 @@ final class Phone extends SessionPart {
   }
 
   @override
-  void welcomed(Welcome welcome, {required bool first}) => _changeLegs((leg) => leg.changed = true);
+  void welcomed(Welcome welcome, {required bool first}) => _changeLegs((leg) => welcomeLeg(leg, welcome));
 
   @override
   void tick() => _changeLegs((_) {});

@@ -105,7 +105,13 @@ final class Session {
   /// The node has said that the Login of this connection waits in its queue.
   var _isQueued = false;
 
-  /// The node of this connection knows that the client is active.
+  /// The last Login has said that the client is active.
+  var _hasClaimedActive = false;
+
+  /// A leg in the last Login has changed since.
+  var _isLoginOutdated = false;
+
+  /// A Hurry was sent on this connection.
   var _hasHurried = false;
 
   /// The last Welcome of this session, or the defaults.
@@ -226,6 +232,12 @@ final class Session {
     scheduler.wakeIn(0);
   }
 
+  /// A leg in the last Login has changed. If that Login still waits, the node must ignore its legs.
+  void outdateLogin() {
+    _isLoginOutdated = true;
+    _hurryInQueue();
+  }
+
   /// Looks for a jump of the wall clock (docs/clients/protocol.md, "Sleep").
   void checkSleep() {
     final gap = scheduler.takeGap();
@@ -297,9 +309,11 @@ final class Session {
     _attemptTimer = scheduler.after(_attemptMs, () => _lost(timedOut, null));
   }
 
-  /// Asks for a better place in the node's queue if the client has become active since its Login.
+  /// Tells the node if the client has become active since its Login, or if a leg in that Login has changed.
   void _hurryInQueue() {
-    if (!_isQueued || welcome != null || _hasHurried || !_isActive()) return;
+    if (!_isQueued || welcome != null || _hasHurried) return;
+    final becameActive = !_hasClaimedActive && _isActive();
+    if (!becameActive && !_isLoginOutdated) return;
     _hasHurried = true;
     _dialer?.send(encodeFrame({'hurry': <String, Object?>{}}));
   }
@@ -318,13 +332,14 @@ final class Session {
       'takesBundles': true,
       'takesIce': true,
       'waits': true,
-      'active': _hasHurried = _isActive(),
+      'active': _hasClaimedActive = _isActive(),
       ...profile,
       if (resume) ...{'resume': true, 'stamp': limits.stamp, 'missedWelcomes': _missedWelcomes++},
     };
     for (final part in parts) {
       login.addAll(part.loginFields(resume: resume, room: limits.maxFrameBytes - _loginBytes - frameBytes(login)));
     }
+    _isLoginOutdated = false;
     _dialer?.send(encodeFrame({'login': login}));
   }
 
@@ -446,7 +461,7 @@ final class Session {
     if (welcome == null && (_dialer?.isOpen ?? false)) _backoff.abandonedLogin(scheduler.now);
     _dialer?.close();
     _dialer = welcome = iceOfRing = null;
-    _maybeSlept = _isQueued = false;
+    _maybeSlept = _isQueued = _hasHurried = false;
     _attemptTimer?.cancel();
     _retryTimer?.cancel();
     liveness.closed();

@@ -32,5 +32,6 @@ extension type const Welcome(Json _json) {
   bool get hasIce => _json.flag('ice');
   bool get iceWithRings => _json.flag('iceWithRings');
   bool get takesBundles => _json.flag('takesBundles');
+  bool get tookLegs => _json.flag('tookLegs');
   Iterable<Json> get pushApps => _json.objects('pushApps');
 }
