@@ -77,6 +77,7 @@ func (d *Device) GraceLeft(now Time) time.Duration {
 func (d *Device) SessionEnded(s *Step) {
 	d.online, d.offlineAt = false, 0
 	d.eachLeg(s, func(l *Leg) { l.sessionEnded(s) })
+	d.loginOutdated = false // the next login is a first login, which has no legs
 	d.mail.sessionEnded(s)
 }
 
