@@ -49,6 +49,8 @@ type Users interface {
 	OutcomesAreMoving() bool
 	// User returns a user's devices and their invitations.
 	User(ctx context.Context, user invitation.User) (*peerwire.Known, error)
+	// UserPage is like User, but may leave out all invitations except the first size ones whose ids follow after.
+	UserPage(ctx context.Context, user invitation.User, after invitation.ID, size int) (*peerwire.Known, error)
 	// Agent returns the device with which the API calls on behalf of a user, and its invitations.
 	Agent(ctx context.Context, user invitation.User) (*peerwire.Known, error)
 	// Invitation returns an invitation that a device on this node has sent, or nil.

@@ -208,11 +208,12 @@ func (h *Handlers) listInvitations(
 	if err != nil {
 		return nil, err
 	}
-	known, err := h.config.Users.User(ctx, invitation.User(r.GetUser()))
+	size := pageSize(r.GetPageSize())
+	known, err := h.config.Users.UserPage(ctx, invitation.User(r.GetUser()), after, size+1) // one more shows a next page
 	if err != nil {
 		return nil, err
 	}
-	size, now, out := pageSize(r.GetPageSize()), h.config.Users.Now(), &apipb.ListUserInvitationsResponse{}
+	now, out := h.config.Users.Now(), &apipb.ListUserInvitationsResponse{}
 	for i := range known.Invitations { // in the order of their ids
 		v := &known.Invitations[i].View
 		id := v.Terms.ID

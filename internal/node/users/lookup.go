@@ -208,7 +208,18 @@ func (u *Users) Lost(
 // User implements agent.Users, for a user in this node's part of the directory. It queries the homes of all
 // devices.
 func (u *Users) User(ctx context.Context, user invitation.User) (*peerwire.Known, error) {
-	all, err := u.Agent(ctx, user)
+	return u.user(ctx, user, everything)
+}
+
+// UserPage implements agent.Users.
+func (u *Users) UserPage(
+	ctx context.Context, user invitation.User, after invitation.ID, size int,
+) (*peerwire.Known, error) {
+	return u.user(ctx, user, page{after, size})
+}
+
+func (u *Users) user(ctx context.Context, user invitation.User, wanted page) (*peerwire.Known, error) {
+	all, err := u.agent(ctx, user, wanted)
 	if err != nil {
 		return all, err
 	}
@@ -219,9 +230,7 @@ func (u *Users) User(ctx context.Context, user invitation.User) (*peerwire.Known
 	}
 	known := false
 	for _, p := range u.Homes.Places(user) {
-		found, err := u.queryNode(ctx, p.Place.Node.Name(), &peerpb.HomeLookRequest{
-			Device: &peerpb.DeviceName{User: string(user), Device: string(p.Name)},
-		})
+		found, err := u.queryDevice(ctx, p.Place.Node.Name(), facts.Device{User: user, Name: p.Name}, wanted)
 		if err != nil {
 			return all, err
 		}
@@ -263,16 +272,32 @@ const (
 // directory, and the device moves with the user. So it is on this node, or on the former owner shortly after a change
 // of members.
 func (u *Users) Agent(ctx context.Context, user invitation.User) (*peerwire.Known, error) {
+	return u.agent(ctx, user, everything)
+}
+
+func (u *Users) agent(ctx context.Context, user invitation.User, wanted page) (*peerwire.Known, error) {
 	ctx, cancel := context.WithTimeout(ctx, agentTimeout)
 	defer cancel()
-	r := &peerpb.HomeLookRequest{Device: &peerpb.DeviceName{User: string(user), Device: string(invitation.Agent)}}
-	found, err := u.known(ctx, r)
+	device := facts.Device{User: user, Name: invitation.Agent}
+	found, err := u.knownDevice(ctx, device, wanted)
 	if !found.Empty() || err != nil || !u.Peers.ChangedWithin(agentMoveTime) {
 		return found, err
 	}
 	// A node that does not answer is most likely lost, together with its devices.
-	found, _ = u.queryNodes(ctx, u.Replicas.FormerOwners(invitation.ShardOf(user)), r)
+	found, _ = u.queryNodes(ctx, u.Replicas.FormerOwners(invitation.ShardOf(user)), lookFor(device))
 	return found, nil
+}
+
+// queryDevice looks at the home of a device. Another node returns all invitations of that device.
+func (u *Users) queryDevice(ctx context.Context, node string, d facts.Device, wanted page) (*peerwire.Known, error) {
+	if node == u.Self {
+		return u.knownDevice(ctx, d, wanted)
+	}
+	return u.queryNode(ctx, node, lookFor(d))
+}
+
+func lookFor(d facts.Device) *peerpb.HomeLookRequest {
+	return &peerpb.HomeLookRequest{Device: &peerpb.DeviceName{User: string(d.User), Device: string(d.Name)}}
 }
 
 // queryNodes queries nodes concurrently, and returns the first result that is not empty. If there is none, the error
@@ -352,7 +377,7 @@ func (u *Users) known(ctx context.Context, r *peerpb.HomeLookRequest) (*peerwire
 	case r.GetDevice() != nil && r.GetDevice().GetDevice() == "":
 		return u.User(ctx, invitation.User(r.GetDevice().GetUser()))
 	case r.GetDevice() != nil:
-		return u.knownDevice(ctx, deviceOf(r.GetDevice()))
+		return u.knownDevice(ctx, deviceOf(r.GetDevice()), everything)
 	case len(r.GetInvitationId()) != len(invitation.ID{}):
 		return new(peerwire.Known), apierror.Call(invitation.InvalidArgument, "an invitation id of %d bytes",
 			len(r.GetInvitationId()))
@@ -385,7 +410,7 @@ func knownOf(found ...*homes.Invitation) *peerwire.Known {
 	return known
 }
 
-func (u *Users) knownDevice(ctx context.Context, d facts.Device) (*peerwire.Known, error) {
+func (u *Users) knownDevice(ctx context.Context, d facts.Device, wanted page) (*peerwire.Known, error) {
 	known := new(peerwire.Known)
 	found, err := u.Homes.Device(ctx, d)
 	if err != nil || found == nil {
@@ -398,8 +423,11 @@ func (u *Users) knownDevice(ctx context.Context, d facts.Device) (*peerwire.Know
 	for i := range found.Incoming {
 		known.Add(&peerwire.Known{Invitations: []peerwire.KnownInvitation{{View: found.Incoming[i]}}})
 	}
-	outgoing, err := u.Homes.Invitations(ctx, found.Outgoing)
-	known.Add(knownOf(outgoing...))
+	outgoing, err := wanted.collect(found.Outgoing, func(ids []invitation.ID) (*peerwire.Known, error) {
+		live, err := u.Homes.Invitations(ctx, ids)
+		return knownOf(live...), err
+	})
+	known.Add(outgoing)
 	return known, err
 }
 
