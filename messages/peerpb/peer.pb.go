@@ -9494,7 +9494,11 @@ type CallGroup struct {
 	// The back end has given a name or a picture to a user of the call.
 	Named bool `protobuf:"varint,21,opt,name=named,proto3" json:"named,omitempty"`
 	// As in Direction.
-	Dialed        []byte `protobuf:"bytes,22,opt,name=dialed,proto3" json:"dialed,omitempty"`
+	Dialed []byte `protobuf:"bytes,22,opt,name=dialed,proto3" json:"dialed,omitempty"`
+	// In a LegSync: a digest of the members whose homes the sender hears. 0: the sender needs whole rosters.
+	Digest uint64 `protobuf:"fixed64,23,opt,name=digest,proto3" json:"digest,omitempty"`
+	// In a LegSync: members and observations lack the connected members whom the receiver hears, according to its digest.
+	Abridged      bool `protobuf:"varint,24,opt,name=abridged,proto3" json:"abridged,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9639,6 +9643,20 @@ func (x *CallGroup) GetDialed() []byte {
 		return x.Dialed
 	}
 	return nil
+}
+
+func (x *CallGroup) GetDigest() uint64 {
+	if x != nil {
+		return x.Digest
+	}
+	return 0
+}
+
+func (x *CallGroup) GetAbridged() bool {
+	if x != nil {
+		return x.Abridged
+	}
+	return false
 }
 
 // CallMember is one user of a group call. The type ticket.Member explains the fields.
@@ -11062,7 +11080,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x03end\x18\x02 \x01(\v2\x19.ringfleet.peer.v1.LegEndR\x03end\x12\x12\n" +
 	"\x04stay\x18\x03 \x01(\x04R\x04stay\x12\x18\n" +
 	"\aremoved\x18\x04 \x01(\bR\aremoved\x12\x1c\n" +
-	"\teverybody\x18\x05 \x01(\bR\teverybody\"\xea\x03\n" +
+	"\teverybody\x18\x05 \x01(\bR\teverybody\"\x9e\x04\n" +
 	"\tCallGroup\x12\x17\n" +
 	"\acall_id\x18\x01 \x01(\fR\x06callId\x12\x16\n" +
 	"\x06caller\x18\x02 \x01(\tR\x06caller\x12\x16\n" +
@@ -11083,7 +11101,9 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\n" +
 	"relay_only\x18\x14 \x01(\bR\trelayOnly\x12\x14\n" +
 	"\x05named\x18\x15 \x01(\bR\x05named\x12\x16\n" +
-	"\x06dialed\x18\x16 \x01(\fR\x06dialed\"\xdc\x05\n" +
+	"\x06dialed\x18\x16 \x01(\fR\x06dialed\x12\x16\n" +
+	"\x06digest\x18\x17 \x01(\x06R\x06digest\x12\x1a\n" +
+	"\babridged\x18\x18 \x01(\bR\babridged\"\xdc\x05\n" +
 	"\n" +
 	"CallMember\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x12\n" +

@@ -30,11 +30,14 @@ func (l *leg) describeGroup(now Time) *ticket.Group {
 
 // shareRoster is describeGroup with all that another home needs to continue the call.
 func (l *leg) shareRoster(now Time) *ticket.Group {
-	g, out := l.group, l.describeGroup(now)
-	out.Detailed = true
-	out.Observations = l.shareLog(now)
+	return l.addDetails(now, l.describeGroup(now), l.shareLog(now))
+}
+
+// addDetails completes a roster for another home.
+func (l *leg) addDetails(now Time, out *ticket.Group, observations string) *ticket.Group {
+	out.Detailed, out.Observations = true, observations
 	l.addConclusions(now, out)
-	for pair := range g.covered {
+	for pair := range l.group.covered {
 		out.Cover(pair[0], pair[1])
 	}
 	return out

@@ -39,7 +39,8 @@
 // (group.go), which has a roster instead (roster.go, own_seat.go, describe.go, named.go). Only a group has guests
 // (group_guests.go, group_held.go), further ways to get a seat (entry.go, used_invitation.go, unproven.go, consent.go)
 // and to find members (search.go), listings (group_listing.go) and events about members (member_event.go,
-// estimates.go). Package standing has the table of what a seat may do with the proof that it has.
+// estimates.go). abridge.go and pass_on.go keep its Syncs small and few. Package standing has the table of what a seat
+// may do with the proof that it has.
 //
 // # One call
 //

@@ -159,9 +159,9 @@ func Forward(view *home.View, places []facts.Recipient, presence invitation.Pres
 }
 
 // WithoutHome returns what to send for an envelope to a device that has no home on this node, or nil. The device may be
-// connected to another node.
+// connected to another node. An abridged Sync is of no use there, and a node of an earlier release would misread it.
 func WithoutHome(view *home.View, e *Envelope) *Envelope {
-	if e.Route != facts.Direct {
+	if e.Route != facts.Direct || e.Sync.abridged() {
 		return nil
 	}
 	return lookup(view, *e)

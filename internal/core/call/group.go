@@ -44,6 +44,8 @@ type group struct {
 	rollCallAt Time // see callRoll; 0: never
 	searchedAt Time // see search; 0: never
 
+	passOnUntil Time // see passOnRemoval
+
 	ticketConn uint64 // the last connection that showFirstTicket has used
 
 	namesHeard    bool // the device knows of the group, so that hears is valid
@@ -75,7 +77,10 @@ type membership struct {
 	missedUsAt Time // when the member's home last said that its connected device has no media from this one
 	joinsUntil Time // until when the members wait for this user, who has asked for a seat; see awaitReturn, too
 
-	addedAgainUntil Time // see keepAddedAgain
+	addedAgainUntil  Time // see keepAddedAgain
+	namedGuestsUntil Time // see noteNamedGuests
+
+	digest uint64 // in the member's last Sync; see abridge.go
 
 	unheard bool // this device has had media from others, but none from the member
 	// mutedWithAll is set if the member's media has stopped together with all other media, and only others have come back.
@@ -125,6 +130,11 @@ type GroupSync struct {
 
 	Guests  []Guest
 	YourEnd *protocol.CallEnd // how the receiver's seat has ended; nil: it has not, or that is not known
+
+	// Digest stands for the members whom the sender hears (abridge.go); 0: the sender needs the whole roster.
+	Digest uint64
+	// Abridged is set if the roster lacks the members whom the receiver hears itself.
+	Abridged bool
 }
 
 func newGroup(s *Step) *group { return &group{consent: consent{required: s.Config.Restricted}} }
@@ -303,6 +313,7 @@ func (l *leg) advanceGroup(s *Step) {
 	l.tellEarlierLeg(s)
 	l.callRoll(s)
 	l.endIfGivenUp(s)
+	l.passOnRemoval(s.Now)
 	if s.reached(g.notifyAt) {
 		g.notifyAt, g.notifiedAt = 0, s.Now
 		l.changed()

@@ -59,6 +59,9 @@ type guest struct {
 	briefAt    Time
 	briefed    []invitation.Member // see briefChanges
 	ring       heldRing
+	// announcedUntil is the end of the wait that this leg has last announced to all other homes; 0: it has not.
+	announcedUntil Time
+	endedAt        Time // when the agent has last ended the wait; 0: it has not
 	// keepUntil keeps a callee of an open call who has refused at once, because the other sends may not have arrived yet.
 	keepUntil Time
 	rings     bool // the device's invitation has not ended
@@ -287,9 +290,9 @@ func (h *Home) HoldRing(
 		h.update(s, l)
 	}
 	if g := h.guestOf(id); g != nil && d == 0 {
-		g.until = s.Now
+		g.until, g.endedAt = s.Now, s.Now
 		if l := h.inCall(g.charter.ID); l != nil {
-			l.changed() // an ended leg that is due now is forgotten before updateGuest can tell the other homes
+			l.retractGuest(s.Now, g) // an ended leg that is due now is forgotten before updateGuest can do that
 			l.dropFromLost(g.user)
 		}
 		h.noteEnded(g)
@@ -306,9 +309,7 @@ func (h *Home) HoldRing(
 		if g := h.guestOf(id); g != nil {
 			g.until, g.canceled = s.Now.Add(d), false
 			l.hold(s.Now, g, r)
-			if l.speaksFor(s.Now, g) {
-				l.changed()
-			}
+			l.announceGuest(s.Now, g)
 		} else if d > 0 {
 			g := guest{awaited: awaited{user: user, until: s.Now.Add(d)}, invitation: id, transfer: a.For.Transfer}
 			if a.For.Device != "" && len(a.Roster.Members) > 0 {
@@ -366,7 +367,7 @@ func (h *Home) expect(s *Step, g guest, a *protocol.Addition) {
 		l.learnMember(s, &ticket.Member{User: g.user, Detail: detail})
 		l.group.coverAll(g.user, a.Roster)
 		l.endAdding(g.user)
-		l.changed()
+		l.announceGuest(s.Now, h.guestOf(g.invitation))
 		h.update(s, l)
 	}
 }
@@ -431,7 +432,9 @@ func (h *Home) updateGuest(s *Step, g *guest) {
 		}
 		g.rings, g.until = false, 0
 	case stops, !g.live(s.Now):
-		l.changed()
+		if stops || g.endedAt != s.Now { // otherwise HoldRing has just done so
+			l.retractGuest(s.Now, g)
+		}
 		h.update(s, l)
 	}
 	if !g.live(s.Now) {

@@ -81,6 +81,7 @@ func (h *Home) FromDevice(s *Step, conn uint64, t *protocol.Talk) {
 func (h *Home) Receive(s *Step, e *Envelope) {
 	h.follow(s)
 	switch {
+	case e.Sync.abridged() && !h.inCall(e.Sync.ID).takesAbridged(e):
 	case e.Sync != nil:
 		h.receiveSync(s, e)
 	case e.Text != nil:

@@ -154,7 +154,7 @@ func (l *leg) askFormerAt(p *peer) Time {
 // sendSync sends the leg to the last known home of another device. It also sends it through the directory if the device
 // may have another home.
 func (l *leg) sendSync(s *Step, p *peer, wantReply bool) {
-	e := &Envelope{From: l.home.address(s), To: p.address(), Sync: l.sync(s.Now, p)}
+	e := &Envelope{From: l.home.address(s), To: p.address(), Sync: l.writeSync(s.Now, p, l.rosterFormFor(s, p))}
 	e.Sync.WantReply = wantReply
 	e.Sync.LeaseTerm = l.grantLease(s, p)
 	direct := s.View.Members.Has(p.node)
@@ -190,7 +190,10 @@ func (l *leg) reply(s *Step, p *peer, e *Envelope) {
 }
 
 // sync returns the state of the leg for the home of another seat.
-func (l *leg) sync(now Time, p *peer) *Sync {
+func (l *leg) sync(now Time, p *peer) *Sync { return l.writeSync(now, p, wholeRoster) }
+
+// writeSync is sync with a choice of the roster, which a call of two ignores.
+func (l *leg) writeSync(now Time, p *peer, form rosterForm) *Sync {
 	m := &Sync{
 		ID: l.callID(), Side: l.side, Version: l.version, Seen: p.version, Permitted: l.trust.permission == permitted,
 		Own: l.ownSeat(now), Yours: p.describe(now), Limit: l.limit,
@@ -208,7 +211,7 @@ func (l *leg) sync(now Time, p *peer) *Sync {
 	case !l.may(standing.Describe):
 		m.Replaces = l.own.LegID
 	case l.group != nil:
-		m.Group = &GroupSync{Group: *l.shareRoster(now), Guests: l.ownGuests(now), YourEnd: p.end}
+		m.Group = l.groupSync(now, p, form)
 	case l.own.answered():
 		m.Observations = l.shareLog(now)
 	}

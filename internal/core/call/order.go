@@ -156,7 +156,7 @@ func (l *leg) inquire(s *Step, p *peer) {
 	if !s.reached(p.inquireAt) || !l.stage.seated() {
 		return
 	}
-	question := l.sync(s.Now, p)
+	question := l.writeSync(s.Now, p, forDirectory)
 	question.Inquiry = true
 	s.send(lookup(s.View, Envelope{From: l.home.address(s), To: p.address(), Sync: question}))
 	p.inquiries, p.inquireAt = p.inquiries-1, 0

@@ -11,9 +11,9 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// In a group each home exchanges Syncs with the home of each other seat, and each Sync has the sender's whole roster.
-// This file merges such a roster; precedence.go says which entry wins. A home that learns of a seat asks that seat's
-// home, so two users who enter at the same time find each other.
+// In a group each home exchanges Syncs with the home of each other seat, and each Sync has the sender's roster. This
+// file merges such a roster; precedence.go says which entry wins, and abridge.go which entries a Sync may lack. A home
+// that learns of a seat asks that seat's home, so two users who enter at the same time find each other.
 
 // entryFor returns the entry of a user, which it adds if needed; nil if there is no room.
 func (l *leg) entryFor(now Time, user invitation.User) *peer {
@@ -60,6 +60,7 @@ func (l *leg) senderInRoster(s *Step, e *Envelope) *peer {
 func (l *leg) mergeRoster(s *Step, p *peer, in *Sync) {
 	if in.Group == nil {
 		p.acked = false // the sender has not understood that the call is a group
+		p.digest = 0
 		return
 	}
 	p.guests = p.guests[:0]
@@ -79,6 +80,7 @@ func (l *leg) mergeRoster(s *Step, p *peer, in *Sync) {
 	if in.Away {
 		l.noteMissedBySender(s.Now, known)
 	}
+	l.noteDigest(s.Now, p, in.Group)
 	l.learnOwn(s, mine, in)
 }
 
@@ -178,11 +180,12 @@ func (l *leg) learnMember(s *Step, m *ticket.Member) {
 	if p.supersededBy(m) {
 		l.replace(s, p, m)
 	}
+	wasConnected := p.heard() && p.seatKept() && p.missingSince(s.Now) == 0
 	if m.Stay == p.Stay {
 		l.learnStay(s.Now, p, m)
 	}
 	if m.Status == ticket.Removed {
-		l.remove(s.Now, p, nil)
+		l.learnRemoval(s.Now, p, wasConnected)
 	}
 }
 
@@ -222,6 +225,7 @@ func (l *leg) endOfMember(in *protocol.CallEnd) *protocol.CallEnd {
 func (l *leg) replace(s *Step, p *peer, m *ticket.Member) {
 	var next peer
 	kept := membership{listed: p.listed, guests: p.guests, addedAgainUntil: p.addedAgainUntil}
+	kept.namedGuestsUntil = p.namedGuestsUntil
 	if m.Stay == p.Stay && p.answered() {
 		next = p.successor(s.Now, occupantOf(m))
 		next.startInquiries(s.Now) // the back end may have removed the user while the nodes were separated

@@ -91,6 +91,7 @@ func groupOf(p *peerpb.CallGroup) (ticket.Group, error) {
 
 func setGroupSync(p *peerpb.LegSync, g *call.GroupSync) {
 	p.Group, p.YourEnd = groupMessage(&g.Group), legEndMessage(g.YourEnd)
+	p.Group.Digest, p.Group.Abridged = g.Digest, g.Abridged
 	for _, guest := range g.Guests {
 		p.Guests = append(p.Guests, &peerpb.CallGuest{
 			User: string(guest.User), AfterStay: guest.After, RemainingUs: microseconds(guest.For), Joins: guest.Joins,
@@ -102,6 +103,7 @@ func groupSyncOf(p *peerpb.LegSync) (*call.GroupSync, error) {
 	group, groupErr := groupOf(p.GetGroup())
 	end, endErr := legEndOf(p.GetYourEnd())
 	g := &call.GroupSync{Group: group, YourEnd: end}
+	g.Digest, g.Abridged = p.GetGroup().GetDigest(), p.GetGroup().GetAbridged()
 	for _, guest := range p.GetGuests() {
 		g.Guests = append(g.Guests, call.Guest{
 			User: invitation.User(guest.GetUser()), After: guest.GetAfterStay(), For: duration(guest.GetRemainingUs()),

@@ -58,6 +58,12 @@ func init() {
 			Group: &call.GroupSync{Group: ticket.Group{Charter: group.Charter, Observations: "\xff3"}},
 		},
 	}}
+	samples["call_sync_abridged"] = sample{peerwire.KindCall, &call.Envelope{
+		From: aliceHome, To: bobHome, Sync: &call.Sync{
+			ID: sampleID, Side: invitation.Callee, Own: call.Seat{Occupant: call.Occupant{LegID: 8}},
+			Group: &call.GroupSync{Group: ticket.Group{Charter: group.Charter}, Digest: 1<<63 + 5, Abridged: true},
+		},
+	}}
 	timedOut := ticket.Group{Charter: group.Charter, Members: []ticket.Member{{
 		User: "zoe", Status: ticket.Left,
 		Detail: ticket.Detail{End: &protocol.CallEnd{Reason: invitation.CallHungUp, TimeLimit: true}},

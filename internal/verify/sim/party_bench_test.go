@@ -43,6 +43,25 @@ func BenchmarkSeats(b *testing.B) {
 	}
 }
 
+// The limits are about a tenth above the figures in performance.md.
+func TestTheCostOfAFullGroup(t *testing.T) {
+	var m meter
+	check := func(what string, envelopes, kilobytes float64) {
+		t.Helper()
+		if m.envelopes > envelopes || m.bytes > 1000*kilobytes {
+			t.Errorf("%s costs %.0f messages and %.0f KB, want at most %.0f and %.0f",
+				what, m.envelopes, m.bytes/1000, envelopes, kilobytes)
+		}
+		m = meter{}
+	}
+	p := m.meeting(t, 1, invitation.MaxMembers)
+	check("the beginning", 1600, 1400)
+	p.wait(time.Minute) // each pair exchanges the whole roster once more
+	m = meter{}
+	p.wait(2 * time.Minute)
+	check("a time of two minutes", 1060, 550)
+}
+
 // meter counts the envelopes between nodes, except for texts.
 type meter struct{ envelopes, bytes float64 }
 
@@ -54,7 +73,7 @@ func (m *meter) report(b *testing.B, unit string, n int, run func()) {
 }
 
 // carry counts an envelope, and replaces it with what another node would decode.
-func (m *meter) carry(b *testing.B, e *legs.Envelope) {
+func (m *meter) carry(b testing.TB, e *legs.Envelope) {
 	data, err := peerwire.Codec{}.Append(nil, peerwire.KindCall, e)
 	if err != nil {
 		b.Fatal(err)
@@ -70,7 +89,7 @@ func (m *meter) carry(b *testing.B, e *legs.Envelope) {
 	*e = *decoded.(*legs.Envelope)
 }
 
-func (m *meter) meeting(b *testing.B, seed uint64, seats int) *party {
+func (m *meter) meeting(b testing.TB, seed uint64, seats int) *party {
 	p := newParty(seed, Mutant{Talk: TalkMutant{Envelope: func(n *node, e *legs.Envelope) bool {
 		if e.To.Node != n.View.Self {
 			m.carry(b, e)
