@@ -72,8 +72,8 @@ const (
 	forDirectory            // the directory reads only the charter and the receiver's entry, and does not forward the Sync
 )
 
-// rosterFormFor allows an abridged roster if both seats are in the middle of their call, and the Sync goes straight to a
-// known home. The end of a stay and a recovery get the whole roster, because records and decisions depend on it.
+// rosterFormFor allows an abridged roster if both seats are in the middle of their call, and the Sync goes straight to
+// a known home. The end of a stay and a recovery get the whole roster, because records and decisions depend on it.
 func (l *leg) rosterFormFor(s *Step, p *peer) rosterForm {
 	inCall := l.stage == talking && !l.deviceAbsent()
 	if inCall && p.heard() && p.present(s.Now) && !p.needsLookup(s) {
@@ -123,8 +123,8 @@ func (l *leg) takesAbridged(e *Envelope) bool {
 	return p != nil && p.heard()
 }
 
-// noteDigest keeps the digest of a Sync that was just merged. If that Sync has omitted a member whom this home no longer
-// hears, the home asks for the whole roster, because the sender may still have media from that member.
+// noteDigest keeps the digest of a Sync that was just merged. If that Sync has omitted a member whom this home no
+// longer hears, the home asks for the whole roster, because the sender may have media from that member.
 func (l *leg) noteDigest(now Time, p *peer, in *GroupSync) {
 	p.digest = in.Digest
 	isOmittedButMissing := func(o *peer) bool { return o.inCall() && !o.present(now) && in.Find(o.user) == nil }

@@ -7,7 +7,7 @@ import (
 )
 
 // Some news reaches all members of a group from one source, such as a ring of the agent or a removal. If each member
-// passed it on to each other member, the Syncs would grow with the square of the seats. This file says who passes it on.
+// passed it on to each other member, the Syncs would grow with the square of the seats. This file says who does so.
 
 // leastRenewal is by how much a renewal must extend the wait for a guest before the other homes are told. The agent
 // also renews a ring at each change of its state, which can be a few times within a moment.
@@ -32,8 +32,8 @@ func (l *leg) announceGuest(now Time, g *guest) {
 	}
 }
 
-// retractGuest tells the other homes that a ring has ended. A leg that does not speak for the guest tells only the homes
-// to which it has named guests, because those would go on waiting.
+// retractGuest tells the other homes that a ring has ended. A leg that does not speak for the guest tells only the
+// homes to which it has named guests, because those would go on waiting.
 func (l *leg) retractGuest(now Time, g *guest) {
 	if l.speaksFor(now, g) || !l.stage.seated() {
 		l.changed()
