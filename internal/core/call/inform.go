@@ -155,7 +155,7 @@ func (l *leg) askFormerAt(p *peer) Time {
 // sendSync sends the leg to the last known home of another device. It also sends it through the directory if the device
 // may have another home.
 func (l *leg) sendSync(s *Step, p *peer, wantReply bool) {
-	e := l.syncTo(s, p, p.address())
+	e := l.syncTo(s, p, p.address(), l.rosterFormFor(s, p))
 	e.Sync.WantReply = wantReply
 	e.Sync.LeaseTerm = l.grantLease(s, p)
 	direct := s.View.Members.Has(p.node)
@@ -186,15 +186,15 @@ func (p *peer) needsLookup(s *Step) bool {
 }
 
 // reply sends the leg to the sender of an envelope, which need not be the home that has p's seat.
-func (l *leg) reply(s *Step, p *peer, e *Envelope) { s.send(l.syncTo(s, p, e.From)) }
+func (l *leg) reply(s *Step, p *peer, e *Envelope) { s.send(l.syncTo(s, p, e.From, wholeRoster)) }
 
 // syncTo returns an envelope with the result of sync. It allocates both at once.
-func (l *leg) syncTo(s *Step, p *peer, to facts.Address) *Envelope {
+func (l *leg) syncTo(s *Step, p *peer, to facts.Address, form rosterForm) *Envelope {
 	both := &struct {
 		envelope Envelope
 		sync     Sync
 	}{envelope: Envelope{From: l.home.address(s), To: to}}
-	l.fillSync(&both.sync, s.Now, p)
+	l.fillSync(&both.sync, s.Now, p, form)
 	both.envelope.Sync = &both.sync
 	return &both.envelope
 }
@@ -202,11 +202,12 @@ func (l *leg) syncTo(s *Step, p *peer, to facts.Address) *Envelope {
 // sync returns the state of the leg for the home of another seat.
 func (l *leg) sync(now Time, p *peer) *Sync {
 	m := new(Sync)
-	l.fillSync(m, now, p)
+	l.fillSync(m, now, p, wholeRoster)
 	return m
 }
 
-func (l *leg) fillSync(m *Sync, now Time, p *peer) {
+// fillSync is sync with a choice of the roster, which a call of two ignores.
+func (l *leg) fillSync(m *Sync, now Time, p *peer, form rosterForm) {
 	l.withholdsAck = false // each Sync has the acknowledgement
 	*m = Sync{
 		ID: l.callID(), Side: l.side, Version: l.version, Seen: p.version, Permitted: l.trust.permission == permitted,
@@ -225,7 +226,7 @@ func (l *leg) fillSync(m *Sync, now Time, p *peer) {
 	case !l.may(standing.Describe):
 		m.Replaces = l.own.LegID
 	case l.group != nil:
-		m.Group = &GroupSync{Group: *l.shareRoster(now), Guests: l.ownGuests(now), YourEnd: p.end}
+		m.Group = l.groupSync(now, p, form)
 	case l.own.answered():
 		m.Observations = l.shareLog(now)
 	}

@@ -157,13 +157,18 @@ func (l *leg) inquire(s *Step, p *peer) {
 	if !s.reached(p.inquireAt) || !l.stage.seated() {
 		return
 	}
-	question := l.sync(s.Now, p)
-	question.Inquiry = true
-	s.send(lookup(s.View, Envelope{From: l.home.address(s), To: p.address(), Sync: question}))
+	s.send(l.inquiry(s, p))
 	p.inquiries, p.inquireAt = p.inquiries-1, 0
 	if p.inquiries > 0 {
 		p.inquireAt = s.Now.Add(inquiryGaps[orderInquiries-1-p.inquiries])
 	}
+}
+
+// inquiry returns the question to the directory for the orders of another user.
+func (l *leg) inquiry(s *Step, p *peer) *Envelope {
+	e := l.syncTo(s, p, p.address(), forDirectory)
+	e.Sync.Inquiry = true
+	return lookup(s.View, *e)
 }
 
 // receiveOrder ends a call for which the directory has an order. A leg that was made up does not learn of it.

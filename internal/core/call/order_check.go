@@ -134,7 +134,7 @@ func (h *Home) applyOrders(s *Step, e *Envelope) {
 		return
 	}
 	p.inquiries, p.inquireAt = 0, 0
-	question := &Envelope{From: h.address(s), To: p.address(), Sync: l.sync(s.Now, p)}
+	question := l.inquiry(s, p)
 	if answer := EnforceLimit(e.Standing.Limits, question); answer != nil {
 		h.receiveLimit(s, answer.Limit)
 	}

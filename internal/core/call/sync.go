@@ -240,7 +240,7 @@ func (l *leg) reseat(s *Step, p *peer, next peer, from *Envelope) {
 	next.certainty = seen
 	*p = next
 	if tell {
-		s.send(l.syncTo(s, p, earlier))
+		s.send(l.syncTo(s, p, earlier, wholeRoster))
 	}
 }
 
