@@ -87,6 +87,9 @@ func (l *leg) groupSync(now Time, p *peer, form rosterForm) *GroupSync {
 	present, heard := l.digests(now)
 	m := &GroupSync{Guests: l.ownGuests(now), YourEnd: p.end, Digest: heard}
 	hearsThem := form == byDigest && p.digest == present
+	if p.known().needsWhole {
+		m.Digest, hearsThem = 0, false
+	}
 	if hearsThem || form == forDirectory {
 		m.Group, m.Abridged = *l.abridgedRoster(now, p), true
 	} else {
@@ -124,12 +127,13 @@ func (l *leg) takesAbridged(e *Envelope) bool {
 }
 
 // noteDigest keeps the digest of a Sync that was just merged. If that Sync has omitted a member whom this home no
-// longer hears, the home asks for the whole roster, because the sender may have media from that member.
+// longer hears, the home asks for the whole roster, because the sender may have media from that member. The question
+// has no digest, because a sender whose roster is full may lack that member although the digests match.
 func (l *leg) noteDigest(now Time, p *peer, in *GroupSync) {
 	p.digest = in.Digest
 	isOmittedButMissing := func(o *peer) bool { return o.inCall() && !o.present(now) && in.Find(o.user) == nil }
-	if in.Abridged && l.anyPeer(isOmittedButMissing) {
-		p.digest = 0 // so that the question has the whole roster, too
+	p.needsWhole = in.Abridged && l.anyPeer(isOmittedButMissing)
+	if p.needsWhole {
 		p.acked, p.sendNow = false, true
 	}
 }

@@ -289,6 +289,7 @@ type device struct {
 	frames      []*protocol.Down  // of its present connection
 	words       []invitation.Word // for its logins
 	stay        uint64            // in the tickets of resumeGroup
+	hasLeft     bool              // in the tickets of resumeGroup
 }
 
 var callID = invitation.NewID("alice", "phone", "key")

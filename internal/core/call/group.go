@@ -80,7 +80,8 @@ type membership struct {
 	addedAgainUntil  Time // see keepAddedAgain
 	namedGuestsUntil Time // see noteNamedGuests
 
-	digest uint64 // in the member's last Sync; see abridge.go
+	digest     uint64 // in the member's last Sync; see abridge.go
+	needsWhole bool   // this home waits for the member's whole roster; see noteDigest
 
 	unheard bool // this device has had media from others, but none from the member
 	// mutedWithAll is set if the member's media has stopped together with all other media, and only others have come back.

@@ -186,3 +186,32 @@ func TestAnOlderNodeGetsWholeRosters(t *testing.T) {
 	}
 	c.crowd()
 }
+
+// Two members have filled the last entry of the roster at the same time, and both newcomers are missing. So each home
+// misses a member whom the other home cannot learn.
+func TestAQuestionForTheWholeRosterIsNotRepeated(t *testing.T) {
+	c := newCluster(t)
+	c.groups = true
+	alice, bob := c.online("alice", "phone", 0), c.online("bob", "phone", 1)
+	absent := func(user string, stay int) *device {
+		d := &device{stay: uint64(stay), leg: protocol.Leg{LegID: 50}}
+		d.User, d.Name = invitation.User(user), "phone"
+		return d
+	}
+	var earlier []*device
+	for i := range invitation.MaxRoster - 3 {
+		earlier = append(earlier, absent(fmt.Sprint("user", i), i+1))
+		earlier[i].hasLeft = true
+	}
+	alice.resumeGroup("alice", 0, slices.Concat([]*device{bob, absent("carol", 99)}, earlier)...)
+	bob.resumeGroup("alice", 0, slices.Concat([]*device{alice, absent("dave", 99)}, earlier)...)
+	c.wait(6 * time.Second)
+
+	c.envelopes = nil
+	c.lose = func(*call.Envelope) bool { return len(c.envelopes) > 200 } // ends a loop
+	for _, wait := range []time.Duration{15 * time.Second, 0} {
+		ringZoe([]*device{alice}, wait)
+		c.wait(time.Second)
+	}
+	c.wantSyncs("a ring in a full call", 40)
+}

@@ -58,6 +58,9 @@ func (d *device) resumeGroup(caller invitation.User, age time.Duration, others .
 	d.leg.Group = &protocol.LegGroup{ID: callID}
 	for _, m := range append([]*device{d}, others...) {
 		seat := ticket.Member{User: m.User, Device: m.Name, Stay: m.stay, LegID: m.leg.LegID, Status: ticket.Seated}
+		if m.hasLeft {
+			seat.Status = ticket.Left
+		}
 		group.Members = append(group.Members, seat)
 		d.leg.Group.Users = append(d.leg.Group.Users, m.User)
 	}
