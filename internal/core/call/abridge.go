@@ -73,10 +73,14 @@ const (
 )
 
 // rosterFormFor allows an abridged roster if both seats are in the middle of their call, and the Sync goes straight to
-// a known home. The end of a stay and a recovery get the whole roster, because records and decisions depend on it.
+// a known home. The end of a stay and a recovery get the whole roster, because records and decisions depend on it. So
+// does a repeat, because a node drops an abridged Sync if it lacks the receiver's leg.
 func (l *leg) rosterFormFor(s *Step, p *peer) rosterForm {
 	inCall := l.stage == talking && !l.deviceAbsent()
-	if inCall && p.heard() && p.present(s.Now) && !p.needsLookup(s) {
+	isRepeat := p.tries > 0 && s.reached(p.sentAt.Add(retryFirst))
+	isRoutine := inCall && !isRepeat
+	hasKnownHome := p.heard() && !p.needsLookup(s)
+	if isRoutine && hasKnownHome && p.present(s.Now) {
 		return byDigest
 	}
 	return wholeRoster

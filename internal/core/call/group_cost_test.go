@@ -215,3 +215,22 @@ func TestAQuestionForTheWholeRosterIsNotRepeated(t *testing.T) {
 	}
 	c.wantSyncs("a ring in a full call", 40)
 }
+
+func TestTheFirstRepeatHasTheWholeRoster(t *testing.T) {
+	c := newCluster(t)
+	all := c.crowd()
+	alice, bob := all[0], all[1]
+	var abridged []bool
+	c.lose = func(e *call.Envelope) bool {
+		toBob := e.Sync != nil && e.From.Device == alice.Device && e.To.Device == bob.Device
+		if toBob {
+			abridged = append(abridged, e.Sync.Group.Abridged)
+		}
+		return toBob
+	}
+	ringZoe([]*device{alice}, 15*time.Second)
+	c.wait(500 * time.Millisecond)
+	if want := []bool{true, false}; !slices.Equal(abridged, want) {
+		t.Errorf("the Sync and its repeat are abridged: %v, want %v", abridged, want)
+	}
+}
