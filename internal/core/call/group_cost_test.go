@@ -234,3 +234,21 @@ func TestTheFirstRepeatHasTheWholeRoster(t *testing.T) {
 		t.Errorf("the Sync and its repeat are abridged: %v, want %v", abridged, want)
 	}
 }
+
+func TestANodeThatWasLostLongAgoDoesNotSpreadARemoval(t *testing.T) {
+	c := newCluster(t)
+	var rest []*device
+	for _, d := range c.crowd() {
+		if d.node == c.nodes[2] {
+			d.hangUp()
+		} else {
+			rest = append(rest, d)
+		}
+	}
+	c.wait(time.Minute)
+	c.kill(2)
+	c.wait(10 * time.Minute)
+	c.envelopes = nil
+	rest[0].remove(rest[len(rest)-1].User)
+	c.wantSyncs("a removal", 8*(len(rest)-1))
+}

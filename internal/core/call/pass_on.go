@@ -64,13 +64,13 @@ func (l *leg) learnRemoval(now Time, p *peer, wasConnected bool) {
 	l.group.passOnUntil = now.Add(wordTime)
 }
 
-// passOnRemoval tells all members of a recent removal if the node of any user is lost. The two sources may have been
-// lost before they have reached everybody. Later the routine Syncs have spread the removal.
+// passOnRemoval tells all members of a recent removal if the node of any user was recently lost. The two sources may
+// have been lost before they have reached everybody. Later the routine Syncs have spread the removal.
 func (l *leg) passOnRemoval(now Time) {
 	if now >= l.group.passOnUntil {
 		return
 	}
-	if l.anyPeer(func(p *peer) bool { return p.nodeLostAt != 0 }) {
+	if l.anyPeer(func(p *peer) bool { return now < after(p.nodeLostAt, wordTime) }) {
 		l.group.passOnUntil = 0
 		l.changed()
 	}
