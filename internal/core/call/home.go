@@ -111,7 +111,7 @@ func (h *Home) Receive(s *Step, e *Envelope) {
 	case e.Standing != nil && e.Standing.ID.IsZero():
 		h.passOnOrders(s, e.Standing)
 	case e.Standing != nil:
-		h.applyOrders(s, e)
+		h.screenOrders(s, e)
 	case e.Listing != nil:
 		h.receiveListing(s, e.Listing)
 	case e.Claim != nil:
@@ -366,7 +366,7 @@ func (h *Home) finish(s *Step) {
 	}
 	h.dropGreetings(s)
 	h.updateBusy(s)
-	s.Home.WantOrders(s.Step, h.counts.Returned > 0)
+	h.wantOrders(s)
 }
 
 // Deadline returns when to call Update; 0: never.

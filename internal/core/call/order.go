@@ -15,8 +15,8 @@ import (
 // The back end ends a call at the home of a device. If that home was lost, the call may go on with its media, and the
 // device brings it back with a ticket. So the user's part of the directory also remembers the order. The other side's
 // home applies it, because that home knows the age of the call without trusting the device. It gets the order when it
-// searches for the missing device, or from the device's new home (order_check.go). If that home brings neither orders
-// nor the news that there are none, the other side asks the directory.
+// searches for the missing device, or when it asks the directory after the device has got a new home. That new home
+// usually shows that the question is needless (order_check.go).
 
 // OrderTime is how long the directory must remember an order. It is longer than a ticket is valid.
 const OrderTime = invitation.MaxAbsence + 2*ticketMargin

@@ -11,7 +11,8 @@ import (
 // user. If there are none, the home's Syncs say so. Otherwise the home passes the orders on to the other homes of its
 // calls. The directory also sends it the orders that arrive later, for example from a replica after a failure.
 //
-// The other homes then need not ask the directory (order.go). They do ask if a message is lost, or if a node is too old.
+// The other homes then ask the directory (order.go) only if one of the orders is for their call, if a message is lost,
+// or if a node is too old.
 
 // checkTime is how long the other homes wait for such a Sync before their first question. It has room for one repeated
 // registration.
@@ -48,6 +49,16 @@ func SendOrders(self facts.Member, to facts.Address, orders []Order, limits []St
 type orderCheck struct {
 	afterRound uint32 // only the answer to a later round of the registration is valid
 	waits      bool
+	// hasWanted is set once the home has asked for later orders. The directory may then say that there are none although
+	// it lacks some. That answer is valid only for returned calls, because only they get the later orders.
+	hasWanted bool
+}
+
+// wantOrders asks the directory for later orders while the home has a returned call.
+func (h *Home) wantOrders(s *Step) {
+	want := h.counts.Returned > 0
+	h.orderCheck.hasWanted = h.orderCheck.hasWanted || want
+	s.Home.WantOrders(s.Step, want)
 }
 
 // checkOrders begins the wait when a leg has got its seat at this home. From now on each order finds that leg here. A
@@ -80,7 +91,8 @@ func (h *Home) finishOrderCheck(s *Step) {
 	h.orderCheck.waits = false
 	var room [4]*leg
 	for _, l := range append(room[:0], h.legs...) { // a copy, because update removes legs
-		if l.link.orders != ordersAsked {
+		answerIsValid := l.link.cameBack || !h.orderCheck.hasWanted
+		if l.link.orders != ordersAsked || !answerIsValid {
 			continue
 		}
 		l.link.orders = ordersNone
@@ -123,8 +135,10 @@ func (h *Home) passOnOrders(s *Step, all *StandingOrders) {
 	}
 }
 
-// applyOrders handles the orders for another user of a call. It gives itself the answers that an inquiry would get.
-func (h *Home) applyOrders(s *Step, e *Envelope) {
+// screenOrders handles the orders for another user of a call. The home asks the directory only if one of them seems to
+// be for this call. It does not apply that order by itself, because the order may have waited in queues. Its age is
+// then too low, and it could end a call that began after it.
+func (h *Home) screenOrders(s *Step, e *Envelope) {
 	l := h.inCall(e.Standing.ID)
 	if l == nil || !l.stage.seated() {
 		return
@@ -135,10 +149,8 @@ func (h *Home) applyOrders(s *Step, e *Envelope) {
 	}
 	p.inquiries, p.inquireAt = 0, 0
 	question := l.inquiry(s, p)
-	if answer := EnforceLimit(e.Standing.Limits, question); answer != nil {
-		h.receiveLimit(s, answer.Limit)
-	}
-	if answer := Enforce(e.Standing.Orders, question); answer != nil {
-		h.receiveOrder(s, answer)
+	if Enforce(e.Standing.Orders, question) != nil || EnforceLimit(e.Standing.Limits, question) != nil {
+		p.startInquiries(s.Now)
+		h.update(s, l)
 	}
 }
