@@ -68,7 +68,7 @@ func (d *directoryParts) receive(m *facts.Message) {
 // consume is receive for a message that goes back to the pool afterwards.
 func (d *directoryParts) consume(m *facts.Message) {
 	d.receive(m)
-	if m.Register != nil && m.Register.WantsOrders {
+	if m.Register != nil && m.Register.WantsOrders && d.host.sendsOrders() {
 		d.host.sendOrdersTo(m.From)
 	}
 	d.host.options.Pool.Release(m)

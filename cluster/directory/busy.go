@@ -47,11 +47,11 @@ func (t *Table) RevokeBusy(node facts.Member, of facts.Device, number, round uin
 	}
 	for i := range e.devices {
 		d := &e.devices[i]
-		covered := cmp.Or(cmp.Compare(d.place.Number, number), cmp.Compare(d.busyRound, round)) <= 0
+		covered := cmp.Or(cmp.Compare(d.place.Number, number), cmp.Compare(d.round, round)) <= 0
 		if d.name != of.Name || d.place.Node != node || !covered {
 			continue
 		}
-		d.busyRound = max(d.busyRound, round) // a registration that was delayed must not bring it back
+		d.round = max(d.round, round) // a registration that was delayed must not bring it back
 		if d.busyTerm != 0 {
 			d.busy, d.busyTerm = nil, 0
 		}
@@ -102,7 +102,7 @@ func (t *Table) releaseBusy(e *entry, match func(invitation.Device) bool) {
 // registration has brought a new location.
 func (r *request) registerBusy(d *device, newer bool) {
 	in := r.in.Register
-	revoked := !newer && in.Round == d.busyRound && in.LeaseTerm != 0 && d.busy == nil
+	revoked := !newer && in.Round == d.round && in.LeaseTerm != 0 && d.busy == nil
 	if revoked {
 		return
 	}
@@ -112,8 +112,8 @@ func (r *request) registerBusy(d *device, newer bool) {
 	if !in.Place.Lost && (newer || d.busy == nil || !sameBusy(*d.busy, in.Busy)) { // the device is alive
 		d.busyReleased = false
 	}
-	repeated := !newer && in.Round == d.busyRound
-	d.busy, d.busyRound = in.Busy.OrNil(), in.Round
+	repeated := !newer && in.Round == d.round
+	d.busy, d.round = in.Busy.OrNil(), in.Round
 	d.busyTerm = in.LeaseTerm
 	if in.ReleaseBusy && !repeated {
 		r.table.releaseBusy(r.entry, func(other invitation.Device) bool { return other != d.name })

@@ -113,7 +113,7 @@ func (r *request) earlierHomeStopped(d *device) {
 	logout := r.table.logoutOf(facts.Device{User: r.in.To.Device.User, Name: d.name})
 	if d.awaitsAnswer && !logout.covers(d.place) {
 		answer := r.answerFor(d, logout)
-		answer.Round = d.busyRound
+		answer.Round = d.round
 		r.sendHome(d, answer)
 	}
 	d.awaitsAnswer = false
@@ -146,7 +146,7 @@ func (d *device) precedes(in *facts.Register) bool {
 
 // hasLatestRound reports whether a Register is from the device's location, and no later one has overtaken it.
 func (d *device) hasLatestRound(in *facts.Register) bool {
-	return in.Place == d.place && in.Round >= d.busyRound
+	return in.Place == d.place && in.Round >= d.round
 }
 
 // hasLogin reports whether a location belongs to the device's current login.

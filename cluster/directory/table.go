@@ -77,11 +77,11 @@ type device struct {
 	raisedFrom   uint64       // see facts.Register
 	registeredAt Time
 	busy         *facts.Busy // nil: the user takes calls
-	busyRound    uint64      // the round of the Register message that set busy
+	round        uint64      // of the latest Register from place
 	busyTerm     uint32      // see [facts.Register.LeaseTerm]
 	busyReleased bool        // busy is valid only while the device is connected; see [Table.ReleaseBusy]
 	wantsOrders  bool        // see facts.Register
-	awaitsAnswer bool        // only the earlier home keeps the round busyRound from its answer
+	awaitsAnswer bool        // the answer to that round waits only for the earlier home
 	releaseUntil Time        // a renewal of the lease at this time or later undoes busyReleased; 0: none does
 }
 

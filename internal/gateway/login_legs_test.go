@@ -31,7 +31,7 @@ func TestTheWaitCountsAsTalkTime(t *testing.T) {
 		c := w.connect(wire.JSON)
 		c.send(frameWithLegs(1))
 		c.checkWelcome()
-		if legs := w.attachedLegs(); len(legs) != 1 || legs[0].Talk != 2*time.Minute {
+		if legs := w.attachedLegs(); len(legs) != 1 || legs[0].Talk != 2*time.Minute || legs[0].Waited != time.Minute {
 			t.Errorf("the backend has got %+v, want a leg of two minutes", legs)
 		}
 	})

@@ -60,9 +60,10 @@ func (g *Gateway) startLoginQueues(processors int) {
 	}
 }
 
-// LoginsWait reports whether logins wait that [Gateway.Called] could give a better place.
+// LoginsWait reports whether logins wait, so that [Gateway.Called] could give an idle device a better place. That device
+// need not have connected yet.
 func (g *Gateway) LoginsWait() bool {
-	return g.logins.attaches.len(rankIdle)+g.logins.checks.len(rankIdle) > 0
+	return !g.logins.attaches.isEmpty() || !g.logins.checks.isEmpty()
 }
 
 // lengths returns the number of waiting connections for each value of the metric's label "place".

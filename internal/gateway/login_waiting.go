@@ -143,7 +143,7 @@ func (c *conn) attachInTurn(a *arrival) (waitsAgain bool) {
 		w.login.Age = now.Sub(w.since)
 		w.login.SubtractDelay(w.login.Age)
 		for _, leg := range w.login.Legs {
-			leg.Talk += w.login.Age
+			leg.Talk, leg.Waited = leg.Talk+w.login.Age, w.login.Age
 		}
 		c.endLogin(c.attachInSession(w.login))
 	}

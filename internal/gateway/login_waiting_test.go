@@ -448,3 +448,13 @@ func TestALoginWithAFrameBehindItIsNotIdle(t *testing.T) {
 		w.wantLog("attach 1 idle/phone", "say 1 send")
 	})
 }
+
+// The other nodes name called users only to a node that says so, and the callee may connect behind the calls.
+func TestLoginsWaitWhileOnlyCallsReturn(t *testing.T) {
+	bubble(t, oneLoginPerSecond, func(w *world) {
+		w.arriveAtOnce("call1", "call2")
+		if !w.g.LoginsWait() {
+			t.Error("the gateway denies that logins wait")
+		}
+	})
+}

@@ -191,6 +191,12 @@ func (q *turnQueue) nextLocked() *list.Element {
 	return nil
 }
 
+func (q *turnQueue) isEmpty() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.nextLocked() == nil
+}
+
 // len returns the number of waiting places of a rank.
 func (q *turnQueue) len(r rank) int {
 	q.mu.Lock()

@@ -62,6 +62,9 @@ func (n *Node) sendCall(e *call.Envelope) {
 	if !n.peers.Has(node) {
 		return
 	}
+	if e.Standing != nil && !n.peers.Supports(node, cluster.FeatureStandingOrders) {
+		return
+	}
 	isBundle := e.Text != nil && len(e.Text.More) > 0
 	if !isBundle || n.peers.Supports(node, cluster.FeatureBundles) {
 		_ = n.peers.Send(node, peerwire.KindCall, e)

@@ -191,7 +191,8 @@ func (l *leg) reportAnswer(s *Step, r *protocol.Leg) {
 	}
 	o.answeredAt = min(o.answeredAt, max(s.Now.Add(-r.Talk), l.link.openedAt))
 	if r.End == nil {
-		l.link.statedTalk = max(l.link.statedTalk, min(r.Talk, o.clock(s.Now)))
+		stated := r.Talk - r.Waited // a device that has lost its network may have hung up during that wait
+		l.link.statedTalk = max(l.link.statedTalk, min(stated, o.clock(s.Now)))
 	}
 	if r.Joinable && o.Details == nil {
 		o.Details = &Details{Video: r.Video}

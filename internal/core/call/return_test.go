@@ -45,3 +45,25 @@ func TestAWelcomeWithoutLegsTookNone(t *testing.T) {
 		t.Error("the Welcome says that the node has taken legs")
 	}
 }
+
+// Alice loses her network while her login waits, so she cannot withdraw its leg when she hangs up.
+func TestTheWaitInTheQueueIsNotBilledAfterAHangUp(t *testing.T) {
+	const wait = 24 * time.Second
+	c := newCluster(t)
+	alice, bob := c.talking()
+	c.wait(50 * time.Second)
+	alice.disconnect()
+	c.wait(wait)
+	stale := alice.leg
+	stale.Talk, stale.Waited = time.Minute+wait, wait
+	alice.connect(0, &stale)
+	c.wait(time.Second)
+	alice.connect(0)
+	alice.leg.Talk = 61 * time.Second
+	alice.hangUp()
+	bob.acknowledge()
+	c.wait(10 * time.Second)
+	if len(c.events) != 1 || c.events[0].End.Talk != alice.leg.Talk {
+		t.Errorf("the back end got %+v, want a call of %v", c.events, alice.leg.Talk)
+	}
+}

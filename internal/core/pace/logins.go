@@ -13,7 +13,7 @@ import (
 
 // Logins is the queue of logins of a node. Its methods must not block.
 type Logins interface {
-	// LoginsWait reports whether logins of idle devices wait.
+	// LoginsWait reports whether logins wait.
 	LoginsWait() bool
 	// Called gives the logins of a user a better place.
 	Called(invitation.User)

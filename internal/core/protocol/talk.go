@@ -59,6 +59,9 @@ type Leg struct {
 	Inherits bool
 	// TakesEarlyOffer says that the callee's device takes a [CallMessage.EarlyOffer] while the invitation rings.
 	TakesEarlyOffer bool
+
+	// Waited is not sent. It is the part of Talk that the node has added, because the leg has waited in a login.
+	Waited time.Duration
 }
 
 // MaxLoginLegs is how many legs can come with a login.
