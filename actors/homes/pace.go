@@ -88,8 +88,8 @@ func (h *Host) Delay(callee invitation.User) time.Duration {
 // it is asked for several times a second. O(members).
 func (h *Host) Lag() time.Duration { return h.pacer.Lag() }
 
-// CommonLag is like [Host.Lag], but returns the lag that this node's messages to most other members reach.
-func (h *Host) CommonLag() time.Duration { return h.pacer.CommonLag() }
+// MeanLag is like [Host.Lag], but returns the mean lag of this node's messages to the other members.
+func (h *Host) MeanLag() time.Duration { return h.pacer.MeanLag() }
 
 // toDirectory passes a message to this node's part of the directory. An offer first waits for the callee's homes if
 // they are about to register here, because only they know whether the callee is busy.

@@ -73,7 +73,7 @@ type Backend interface {
 	// Delay returns how long a round trip for a new call would wait in the queues of other nodes. callee may be "". Above
 	// twice Config.MaxDelay the send is rejected.
 	Delay(callee invitation.User) time.Duration
-	// Lag returns how long messages to most other nodes wait in queues. Logins slow down while it is long.
+	// Lag returns how long messages to other nodes wait in queues, on average. Logins slow down while it is long.
 	Lag() time.Duration
 	// Nodes returns how many nodes share the back end that the hooks ask.
 	Nodes() int

@@ -33,8 +33,9 @@ const (
 	// maxLoginLag is the lag of other nodes above which attaches slow down. It is well below the delay at which new calls
 	// are rejected.
 	maxLoginLag = 40 * time.Millisecond
-	// maxLagPause limits the pause for a lag, because the measurement may be old.
-	maxLagPause = 100 * time.Millisecond
+	// maxLagPause limits the pause for a lag, because the measurement may be old. Batches at this interval still leave
+	// most of the CPU time for the queues to empty.
+	maxLagPause = 250 * time.Millisecond
 )
 
 // startLoginQueues sets the pace of the queues.

@@ -37,12 +37,14 @@ const (
 	queuedInterval = 4 * time.Second
 )
 
-// claimedRank returns the rank that a login asks for.
+// claimedRank returns the rank that a login asks for. A call that still rings is a new call. It must not wait behind all
+// returning calls, because the timers of its invitation are running.
 func claimedRank(l *wire.Login) rank {
 	isLive := func(w invitation.Word) bool { return w.Kind != invitation.WordDone }
-	hasCall := l.InCall || slices.ContainsFunc(l.Words, isLive)
 	switch {
-	case l.Resume && hasCall:
+	case l.Resume && slices.ContainsFunc(l.Words, isLive):
+		return rankActive
+	case l.Resume && l.InCall:
 		return rankCall
 	case l.Active:
 		return rankActive

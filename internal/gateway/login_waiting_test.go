@@ -142,14 +142,14 @@ func TestAWaitingLoginDoesNotTimeOut(t *testing.T) {
 	bubble(t, oneLoginPerSecond, func(w *world) {
 		w.g.HoldAttaches(3 * time.Minute)
 		start, c := time.Now(), w.queue("ringing")
-		w.wantMetrics(`logins_waiting{place="call"} 1`)
+		w.wantMetrics(`logins_waiting{place="active"} 1`)
 		c.checkWelcome()
 		checkElapsed(t, start, 3*time.Minute)
 		if left := w.backend.attached()[0].Words[0].Remaining; left != time.Millisecond {
 			t.Errorf("after the wait the invitation rings for another %v", left)
 		}
 		c.checkAlive()
-		w.wantMetrics(`logins_waiting{place="call"} 0`, "connections_pending 0", `logins_total{result="OK"} 1`)
+		w.wantMetrics(`logins_waiting{place="active"} 0`, "connections_pending 0", `logins_total{result="OK"} 1`)
 	})
 }
 
@@ -157,13 +157,13 @@ func TestCallsGoFirstAndNewCallsKeepTheirShare(t *testing.T) {
 	bubble(t, oneLoginPerSecond, func(w *world) {
 		clients := w.arriveAtOnce(
 			"idle1", "idle2", "idle3", "idle4", "active1", "call1", "call2", "ringing", "call3", "call4", "call5")
-		w.wantMetrics(`logins_waiting{place="idle"} 4`, `logins_waiting{place="active"} 1`,
-			`logins_waiting{place="call"} 6`, `logins_waiting{place="unauthenticated"} 0`)
+		w.wantMetrics(`logins_waiting{place="idle"} 4`, `logins_waiting{place="active"} 2`,
+			`logins_waiting{place="call"} 5`, `logins_waiting{place="unauthenticated"} 0`)
 		clients["idle3"].send(wire.ClientFrame{Hurry: true})
 		synctest.Wait()
 		clients["idle4"].call(protocol.Call{Request: protocol.Accept, RequestID: 1, ID: invitation.ID{1}})
 		clients["call1"].send(wire.ClientFrame{Hurry: true}) // it keeps its better place
-		w.wantOrder("call1", "call2", "ringing", "active1", "call3", "call4", "call5", "idle3", "idle4", "idle1", "idle2")
+		w.wantOrder("call1", "call2", "call3", "active1", "call4", "call5", "ringing", "idle3", "idle4", "idle1", "idle2")
 	})
 }
 
@@ -338,7 +338,7 @@ func TestLoginsSlowDownWhileTheClusterLags(t *testing.T) {
 			if got := len(w.backend.attached()); got != batches*batch {
 				t.Errorf("%d devices are attached, want %d batches of %d", got, batches, batch)
 			}
-			time.Sleep(100 * time.Millisecond)
+			time.Sleep(250 * time.Millisecond)
 		}
 	})
 }

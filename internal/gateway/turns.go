@@ -32,8 +32,8 @@ type rank uint8
 
 const (
 	rankIdle   rank = iota
-	rankActive      // the device wants to call, or is being called
-	rankCall        // the device returns with a call or an invitation
+	rankActive      // the device wants to call, is being called, or has a live invitation
+	rankCall        // the device returns with a call
 	ranks
 )
 

@@ -87,7 +87,7 @@ func (b backend) Ready() error { return b.node.Ready() }
 func (b backend) Delay(callee invitation.User) time.Duration { return b.node.homes.Delay(callee) }
 
 // Lag implements gateway.Backend.
-func (b backend) Lag() time.Duration { return b.node.homes.CommonLag() }
+func (b backend) Lag() time.Duration { return b.node.homes.MeanLag() }
 
 // Nodes is the optional method of gateway.Backend.
 func (b backend) Nodes() int { return len(b.node.peers.View().Members) }

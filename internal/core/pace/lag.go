@@ -98,20 +98,22 @@ func (p *Pacer) Lag() time.Duration {
 	return p.clusterLag(p.config.Now(), tickEvery)
 }
 
-// CommonLag is like [Pacer.Lag], but returns the lag that this node's messages to most other members reach. So one sick
-// member does not slow down work that is spread over all members.
-func (p *Pacer) CommonLag() time.Duration {
+// MeanLag is like [Pacer.Lag], but returns the mean lag of this node's messages to the other members. It is for work
+// that is spread over all members. Each member counts with at most farBehind, so that one sick member of a large cluster
+// hardly slows that work down.
+func (p *Pacer) MeanLag() time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := p.config.Now()
 	p.clusterLag(now, tickEvery) // for its marks
 	others := p.lanes[1:]
-	lags := make([]time.Duration, len(others))
-	for i, l := range others {
-		lags[i] = l.lag(now)
+	var sum time.Duration
+	for _, l := range others {
+		if !l.stuck(now) {
+			sum += min(l.lag(now), farBehind)
+		}
 	}
-	slices.Sort(lags)
-	return nthLongest(lags, len(others)/2+1)
+	return sum / time.Duration(max(len(others), 1))
 }
 
 // RecentLag is like [Pacer.Lag], but includes the lag of the last seconds, and sends fewer marks.

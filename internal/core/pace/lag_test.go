@@ -96,21 +96,21 @@ func TestAQueueThatGrowsIsNoLongerRoute(t *testing.T) {
 	}
 }
 
-func TestOneSlowMemberIsNoCommonLag(t *testing.T) {
+func TestASlowMemberCountsWithItsShareOfTheMeanLag(t *testing.T) {
 	w := measuredWorld(4)
 	poll := func() (lag time.Duration) {
 		for range 60 {
-			lag = w.nodes[0].CommonLag()
+			lag = w.nodes[0].MeanLag()
 			w.run(tickEvery)
 		}
 		return lag
 	}
 	w.nodes[1].delay = 5 * time.Second
-	if lag := poll(); lag != 0 {
-		t.Errorf("one slow member of three causes a common lag of %v", lag)
+	if lag := poll(); lag != farBehind/3 {
+		t.Errorf("one slow member of three causes a mean lag of %v", lag)
 	}
 	w.nodes[2].delay = 2 * time.Second
-	if lag := poll(); lag < 2*time.Second-maxDistance || lag > 2*time.Second {
-		t.Errorf("with members that are 5 s and 2 s behind, the common lag is %v", lag)
+	if lag := poll(); lag != 2*farBehind/3 {
+		t.Errorf("with members that are 5 s and 2 s behind, the mean lag is %v", lag)
 	}
 }

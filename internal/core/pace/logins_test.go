@@ -20,7 +20,7 @@ func TestOnlyNodesWithAQueueLearnOfCalledUsers(t *testing.T) {
 	w := measuredWorld(3)
 	owner, busy, free := w.nodes[0], w.nodes[1], w.nodes[2]
 	busy.logins.waiting = true
-	busy.CommonLag()
+	busy.MeanLag()
 	w.run(time.Second)
 	marks := owner.find(busy.member).marked.number
 	for _, user := range []invitation.User{"bob", "carol", "bob"} {
