@@ -3,6 +3,7 @@ package gateway_test
 import (
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/protocol"
@@ -12,7 +13,14 @@ import (
 
 func frameWithLegs(count int) wire.ClientFrame {
 	f := waitingFrame("call")
-	leg := &protocol.Leg{ID: invitation.ID{1}, LegID: 1, Side: invitation.Caller, Peer: "bob", Answered: true, Talk: time.Minute}
+	leg := &protocol.Leg{
+		ID:       invitation.ID{1},
+		LegID:    1,
+		Side:     invitation.Caller,
+		Peer:     "bob",
+		Answered: true,
+		Talk:     time.Minute,
+	}
 	f.Login.Legs = slices.Repeat([]*protocol.Leg{leg}, count)
 	return f
 }
@@ -56,6 +64,7 @@ func TestLegsThatMayHaveChangedAreIgnored(t *testing.T) {
 					c.send(f)
 				}
 				time.Sleep(test.wait)
+				synctest.Wait()
 				if legs := w.attachedLegs(); len(legs) != 0 {
 					t.Errorf("the backend has got %+v", legs)
 				}

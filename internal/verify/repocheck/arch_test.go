@@ -54,8 +54,8 @@ var rules = []rule{
 		in: pure,
 		only: slices.Concat(pure, []string{
 			"bytes", "cmp", "crypto/aes", "crypto/cipher", "crypto/hmac", "crypto/sha256", "encoding/...", "errors", "fmt",
-			"hash", "iter", "maps", "math", "math/bits", "slices", "sort", "strconv", "strings", "time", "unicode",
-			"unicode/utf8", "unique", "./internal/sys/ratelimit",
+			"hash", "hash/fnv", "iter", "maps", "math", "math/bits", "slices", "sort", "strconv", "strings", "time",
+			"unicode", "unicode/utf8", "unique", "./internal/sys/ratelimit",
 		}),
 		reason: "the core is pure: the explorer and the simulator can drive the very code that runs in production only " +
 			"while it has no clock, goroutine, lock, socket, actor or generated type",

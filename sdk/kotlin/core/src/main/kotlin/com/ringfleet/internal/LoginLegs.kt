@@ -20,7 +20,7 @@ internal class LoginLegs {
         val fits = field.toString().sumOf(::utf8Bytes) <= room
         sent = if (fits) chosen else emptyList()
         sent.forEach { it.changed = false }
-        return if (fits) field else Json.EMPTY
+        return if (sent.isEmpty()) Json.EMPTY else field
     }
 
     /** A leg is sent again after a Welcome, unless the node has taken it from the Login and it is unchanged. */
