@@ -348,6 +348,7 @@ func (v *Invitation) updateHome(s *Step) {
 		m.Reason = endReason(v.state, "")
 	case v.facts.Invite == nil:
 		m.Reason = reasonsByCallerEnd[v.facts.CallerEnd]
+		m.Unsent = v.facts.CallerEnd == invitation.LocalIdle
 	}
 	s.Out = append(s.Out, Effect{ToHome: m})
 }

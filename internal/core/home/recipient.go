@@ -215,6 +215,11 @@ func (c *incoming) endWithoutCaller(s *Step) {
 	c.close(s, endedNotice(c.id, why))
 }
 
+// refusedNotice returns the last notice for a device whose own refusal has ended the invitation. That end has no reason.
+func refusedNotice(id invitation.ID) protocol.Notice {
+	return protocol.Notice{ID: id, Side: invitation.Callee, Remote: invitation.RemoteRefused, Settled: true}
+}
+
 // endedNotice returns the last notice for a callee's device whose home has ended the invitation.
 func endedNotice(id invitation.ID, why invitation.Reason) protocol.Notice {
 	v := protocol.View{Stage: protocol.Ended, Outcome: facts.OutcomeOf(why), Reason: why}
@@ -257,10 +262,13 @@ func (c *incoming) callerSearchEnd() Time {
 // theirs has the facts that the caller's side still knows.
 func (c *incoming) endUnawaited(s *Step, theirs *facts.Facts) {
 	r := c.recipient()
-	why := cmp.Or(endReason(theirs.State(), r.Name), endReason(c.state, r.Name))
+	knownReason := endReason(c.state, r.Name)
+	why := cmp.Or(endReason(theirs.State(), r.Name), knownReason)
 	switch {
 	case r.End != invitation.RemoteIdle:
 		c.forget(s)
+	case c.remoteState() == invitation.RemoteRefused && knownReason == invitation.NoReason:
+		c.close(s, refusedNotice(c.id))
 	case why == invitation.NoReason:
 		c.disowned = true
 		c.update(s, nil)

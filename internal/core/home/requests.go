@@ -197,7 +197,7 @@ func (h *Home) hasEnded(id invitation.ID) bool {
 		return false
 	}
 	e, over := h.tombstones.find(id)
-	return over && !e.skipped
+	return over && !e.skipped && !e.unsent
 }
 
 // find returns the copy of an incoming invitation, or nil.

@@ -160,7 +160,10 @@ type ToHome struct {
 	AwaitsEnd bool
 	Done      bool // the invitation was removed
 	Rejected  bool // with Done: the send was rejected
-	Accepted  Acceptance
+	// Unsent is set with Done if the device has only named the invitation, and has neither repeated its send nor reported
+	// an end. It may have fallen asleep right after its login, so it can bring the invitation again.
+	Unsent   bool
+	Accepted Acceptance
 	// Reason is set with Done. If a device of the callee reports the invitation later, that device gets this reason.
 	// NoReason stands for OUTCOME_FORGOTTEN.
 	Reason invitation.Reason

@@ -20,12 +20,16 @@ type tombstone struct {
 	reason invitation.Reason
 
 	skipped  bool // the home has not shown it; the device may have seen it at another home
+	unsent   bool // see [ToHome.Unsent]
 	accepted Acceptance
 }
 
 // notice returns the outcome for a device that may have missed it. That is the outcome with which the home ended the
 // invitation, or else "forgotten".
 func (e tombstone) notice(side invitation.Side) protocol.Notice {
+	if side == invitation.Callee && e.end == invitation.RemoteRefused && e.reason == invitation.NoReason {
+		return refusedNotice(e.id)
+	}
 	n := protocol.ForgottenNotice(e.id, side)
 	if side == invitation.Callee && e.reason != invitation.NoReason {
 		if ended := endedNotice(e.id, e.reason); ended.Remote == e.end {
@@ -54,14 +58,18 @@ func (p *tombstones) add(e tombstone, limit int) {
 	p.next = (p.next + 1) % len(p.list)
 }
 
+// find returns the tombstone of an invitation. An unsent invitation may have come again, and then has a second one.
 func (p *tombstones) find(id invitation.ID) (e tombstone, known bool) {
 	if p == nil {
 		return tombstone{}, false
 	}
 	for i := range p.list {
-		if p.list[i].id == id {
-			return p.list[i], true
+		if p.list[i].id != id {
+			continue
+		}
+		if e, known = p.list[i], true; !e.unsent {
+			break
 		}
 	}
-	return tombstone{}, false
+	return e, known
 }

@@ -177,3 +177,40 @@ func TestRepeatedRequestDoesNotSwallowTheOutcome(t *testing.T) {
 		check(t, w, bob, c, func() { bob.node.FromDevice(bob.device(), bob.Conn, &accept) })
 	})
 }
+
+// Bob misses the answer to his refusal. Alice's next home does not know the invitation, but bob's home knows its end.
+func TestARefusalOutlastsTheCallersNode(t *testing.T) {
+	w := newWorld(1, 3, Mutant{}, nil)
+	alice, bob, c := w.ringing(invitation.Timers{})
+	bob.answer(c, true)
+	bob.disconnect(time.Minute, time.Hour)
+	w.run(time.Second)
+	w.kill(0, time.Hour)
+	alice.kill(0)
+	w.phone("alice", "a").connectTo(w.nodes[2])
+	w.run(20 * time.Second)
+	bob.connectTo(w.nodes[1])
+	w.run(time.Second)
+	if c.endedAt[bob] == 0 || c.parts[bob].Reason != invitation.NoReason {
+		t.Errorf("bob's invitation has not ended with his refusal, but has the reason %v", c.parts[bob].Reason)
+	}
+}
+
+// Alice's new home asks for her send in vain, and gives up before she is back.
+func TestACallerWhoLeavesRightAfterHerLoginBringsHerInvitationAgain(t *testing.T) {
+	w := newWorld(1, 3, Mutant{}, nil)
+	alice := w.phone("alice", "a")
+	alice.connectTo(w.nodes[0])
+	w.run(10 * time.Second)
+	c := w.send(alice, "bob", invitation.Timers{})
+	w.run(time.Second)
+	alice.disconnect(0, time.Hour)
+	alice.connectTo(w.nodes[1])
+	alice.disconnect(time.Minute, time.Hour)
+	w.run(45 * time.Second)
+	alice.connectTo(w.nodes[1])
+	w.run(time.Minute)
+	if c.endedAt[alice] == 0 || c.parts[alice].Reason == invitation.OutcomeForgotten {
+		t.Errorf("alice has the outcome %v", c.parts[alice].Reason)
+	}
+}
