@@ -149,6 +149,7 @@ func (h *Home) Connect(s *Step, wallClock, conn uint64, age time.Duration, login
 	h.expectReports(s.Now, login)
 
 	s.toDevice(conn, &protocol.Down{Welcome: h.welcome()})
+	h.tombstones.reconnect()
 	for _, c := range h.incoming {
 		c.reconnect(away)
 	}

@@ -348,7 +348,9 @@ func (v *Invitation) updateHome(s *Step) {
 		m.Reason = endReason(v.state, "")
 	case v.facts.Invite == nil:
 		m.Reason = reasonsByCallerEnd[v.facts.CallerEnd]
-		m.Unsent = v.facts.CallerEnd == invitation.LocalIdle
+		if v.facts.CallerEnd == invitation.LocalIdle {
+			m.Unsent, m.Conn = true, v.connection()
+		}
 	}
 	s.Out = append(s.Out, Effect{ToHome: m})
 }

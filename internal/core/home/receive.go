@@ -18,7 +18,8 @@ func (h *Home) FromInvitation(s *Step, m *ToHome) {
 	if m.Done {
 		h.outgoing = slices.Delete(h.outgoing, i, i+1)
 		if !m.Rejected {
-			h.remember(tombstone{id: m.ID, reason: m.Reason, accepted: m.Accepted, unsent: m.Unsent})
+			told := m.Unsent && m.Conn == h.conn
+			h.remember(tombstone{id: m.ID, reason: m.Reason, accepted: m.Accepted, unsent: m.Unsent, told: told})
 		}
 	}
 	h.finish(s)

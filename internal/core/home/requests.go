@@ -197,7 +197,8 @@ func (h *Home) hasEnded(id invitation.ID) bool {
 		return false
 	}
 	e, over := h.tombstones.find(id)
-	return over && !e.skipped && !e.unsent
+	mayComeAgain := e.unsent && !e.told
+	return over && !e.skipped && !mayComeAgain
 }
 
 // find returns the copy of an incoming invitation, or nil.

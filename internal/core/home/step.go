@@ -162,7 +162,9 @@ type ToHome struct {
 	Rejected  bool // with Done: the send was rejected
 	// Unsent is set with Done if the device has only named the invitation, and has neither repeated its send nor reported
 	// an end. It may have fallen asleep right after its login, so it can bring the invitation again.
-	Unsent   bool
+	Unsent bool
+	// Conn is set with Unsent. It is the connection on which the device was told that the invitation is forgotten; 0: none.
+	Conn     uint64
 	Accepted Acceptance
 	// Reason is set with Done. If a device of the callee reports the invitation later, that device gets this reason.
 	// NoReason stands for OUTCOME_FORGOTTEN.

@@ -19,8 +19,11 @@ type tombstone struct {
 	// invitation, see [ToHome.Reason].
 	reason invitation.Reason
 
-	skipped  bool // the home has not shown it; the device may have seen it at another home
-	unsent   bool // see [ToHome.Unsent]
+	skipped bool // the home has not shown it; the device may have seen it at another home
+	unsent  bool // see [ToHome.Unsent]
+	// told is set with unsent if the outcome was sent on the present connection. The device ends the invitation when it
+	// reads that, so a send that has crossed the outcome must not ring.
+	told     bool
 	accepted Acceptance
 }
 
@@ -58,17 +61,32 @@ func (p *tombstones) add(e tombstone, limit int) {
 	p.next = (p.next + 1) % len(p.list)
 }
 
-// find returns the tombstone of an invitation. An unsent invitation may have come again, and then has a second one.
+// reconnect is called for each new connection, because the device may have missed the outcomes on the last connection.
+func (p *tombstones) reconnect() {
+	if p == nil {
+		return
+	}
+	for i := range p.list {
+		p.list[i].told = false
+	}
+}
+
+// find returns the tombstone of an invitation. An unsent invitation may have come again, and then has further
+// tombstones. A tombstone that keeps the invitation from coming again wins.
 func (p *tombstones) find(id invitation.ID) (e tombstone, known bool) {
 	if p == nil {
 		return tombstone{}, false
 	}
 	for i := range p.list {
-		if p.list[i].id != id {
+		t := &p.list[i]
+		if t.id != id {
 			continue
 		}
-		if e, known = p.list[i], true; !e.unsent {
-			break
+		if !t.unsent {
+			return *t, true
+		}
+		if !e.told {
+			e, known = *t, true
 		}
 	}
 	return e, known

@@ -214,3 +214,22 @@ func TestACallerWhoLeavesRightAfterHerLoginBringsHerInvitationAgain(t *testing.T
 		t.Errorf("alice has the outcome %v", c.parts[alice].Reason)
 	}
 }
+
+// Alice's connection stalls. Her repeated send crosses the notice with which her new home gives up.
+func TestASendThatCrossesTheForgottenNoticeDoesNotRing(t *testing.T) {
+	w := newWorld(1, 3, Mutant{}, nil)
+	alice, bob := w.phone("alice", "a"), w.phone("bob", "b")
+	alice.connectTo(w.nodes[0])
+	w.run(10 * time.Second)
+	c := w.send(alice, "bob", invitation.Timers{NoResponse: time.Minute})
+	w.run(time.Second)
+	alice.disconnect(0, time.Hour)
+	alice.connectTo(w.nodes[1])
+	alice.latency = 17 * time.Second
+	w.run(36 * time.Second)
+	bob.connectTo(w.nodes[2])
+	w.run(5 * time.Second)
+	if c.shownAt[bob] != 0 {
+		t.Error("bob's phone rings for an invitation that alice's home has ended")
+	}
+}
