@@ -175,7 +175,7 @@ func (conn *connection) loginAge() time.Duration {
 	return conn.c.now() - conn.attempt.began
 }
 
-// fitLogin removes the last reports from a login that is larger than nodes accept.
+// fitLogin shortens a login that is larger than nodes accept. It removes the legs first, and then the last reports.
 func (s *WebSocket) fitLogin(l *wire.Login) {
 	limit := int(s.maxSent.Load())
 	isTooLarge := func() bool {

@@ -9,7 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// TestRingsReuseTheKey compares the credentials of rings, which share one signer, with those of queries.
+// TestRingsReuseTheKey checks that rings, which share one signer, get the same credentials as queries.
 func TestRingsReuseTheKey(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		servers, err := ice.New(ice.Config{URLs: []string{"turn:a.example"}, Secret: secret})

@@ -41,8 +41,8 @@ type CallOptions struct {
 	// HasAllOrders reports whether no other node and no store has an order or a limit that this node's part of the
 	// directory lacks. If it is nil, the node is never sure.
 	HasAllOrders func() bool
-	// SendsOrders reports whether all members take [call.StandingOrders], and whether this node will call
-	// [Host.SendOrders] for the orders that it still lacks. If it is nil, the node sends none.
+	// SendsOrders reports whether all members take [call.StandingOrders]. A node that sets it must call [Host.SendOrders]
+	// for each order that it gets. If it is nil, the answer to a registration brings no orders.
 	SendsOrders func() bool
 	// Member is called when a user has joined or left a group call.
 	Member func(*call.MemberEvent)
@@ -215,9 +215,7 @@ func (h *Host) sendCall(e *call.Envelope) {
 func (a *sessionActor) step(now mono.Time, input func(*home.Step), msg any, hasTurn bool) {
 	defer a.trackActivity(a.activity(), a.host.view.Load())
 	options := a.host.options.Calls
-	needsCalls := aboutCalls(msg) || addsMember(msg) || bringsLegs(msg)
-	mayBeginCalls := options != nil && needsCalls
-	if a.calls == nil && !mayBeginCalls {
+	if a.calls == nil && !a.host.beginsCalls(msg) {
 		a.host.step(now, input)
 		return
 	}
@@ -267,9 +265,15 @@ func aboutCalls(msg any) bool {
 	return false
 }
 
-func bringsLegs(msg any) bool {
-	m, ok := msg.(*connect)
-	return ok && len(m.legs) > 0
+// beginsCalls reports whether a home without calls needs them for an input.
+func (h *Host) beginsCalls(msg any) bool {
+	if h.options.Calls == nil {
+		return false
+	}
+	if m, ok := msg.(*connect); ok {
+		return len(m.legs) > 0
+	}
+	return aboutCalls(msg) || addsMember(msg)
 }
 
 func (a *sessionActor) receiveCall(s *call.Step, msg any) {

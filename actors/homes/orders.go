@@ -69,7 +69,7 @@ func (h *Host) SendOrdersFunc(match func(invitation.User) bool) {
 
 func (h *Host) sendOrdersTo(to facts.Address) {
 	orders, limits := h.ordersOf(to.Device.User)
-	if e := call.SendOrders(h.options.Self, to, orders, limits); e != nil {
+	if e := call.OrdersEnvelope(h.options.Self, to, orders, limits); e != nil {
 		h.sendCall(e)
 	}
 }

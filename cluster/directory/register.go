@@ -144,7 +144,7 @@ func (d *device) precedes(in *facts.Register) bool {
 	return in.ConnectedAt > d.connectedAt
 }
 
-// hasLatestRound reports whether a Register is from the device's location, and no later one has overtaken it.
+// hasLatestRound reports whether a Register is from the device's location, and is not from an earlier round.
 func (d *device) hasLatestRound(in *facts.Register) bool {
 	return in.Place == d.place && in.Round >= d.round
 }

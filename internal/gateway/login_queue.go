@@ -61,8 +61,8 @@ func (g *Gateway) startLoginQueues(processors int) {
 	}
 }
 
-// LoginsWait reports whether logins wait, so that [Gateway.Called] could give an idle device a better place. That device
-// need not have connected yet.
+// LoginsWait reports whether any login waits. [Gateway.Called] can then give an idle device a better place, even if
+// that device connects later.
 func (g *Gateway) LoginsWait() bool {
 	return !g.logins.attaches.isEmpty() || !g.logins.checks.isEmpty()
 }

@@ -25,7 +25,7 @@ type waitingLogin struct {
 	rank          rank // it counts only once the login is authenticated
 	authenticated bool
 	holdsFrame    bool      // see holdBehind
-	legsOutdated  bool      // see withdrawLegs
+	legsWithdrawn bool      // see withdrawLegs
 	turnAt        mono.Time // when the current turn began; 0: the login waits
 	tellAt        mono.Time // when the next Queued frame is due
 }
@@ -131,9 +131,11 @@ func (c *conn) checkInTurn(a *arrival) (waitsAgain bool) {
 func (c *conn) attachInTurn(a *arrival) (waitsAgain bool) {
 	w, now := a.waiting, c.g.now()
 	c.mu.Lock()
-	expired, legsOutdated := c.token.expired(now), w.legsOutdated
+	expired, withdrawn := c.token.expired(now), w.legsWithdrawn
+	// A Hurry is not read behind a held frame, and a client that has given up this connection sends none.
+	mayMissHurry := w.holdsFrame || c.silence() > 0
 	c.mu.Unlock()
-	if legsOutdated || c.silence() > 0 { // a client that has given up this connection cannot withdraw its legs
+	if withdrawn || mayMissHurry {
 		w.login.Legs = nil
 	}
 	switch {
@@ -203,12 +205,12 @@ func (c *conn) hurry() {
 	}
 }
 
-// withdrawLegs keeps the legs in a waiting login from the backend. The device reports them after the Welcome then.
+// withdrawLegs makes the gateway ignore the legs in a waiting login. The device then reports them after the Welcome.
 func (c *conn) withdrawLegs() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if w := c.waitingLoginLocked(); w != nil {
-		w.legsOutdated = true
+		w.legsWithdrawn = true
 	}
 }
 
@@ -220,7 +222,6 @@ func (c *conn) holdBehind(w *waitingLogin, f wire.ClientFrame, size int, over ti
 	}
 	c.mu.Lock()
 	w.holdsFrame = true
-	w.legsOutdated = true // a Hurry would not be read
 	c.mu.Unlock()
 	return func() {
 		<-w.ended

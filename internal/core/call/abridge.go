@@ -12,7 +12,7 @@ import (
 
 // A home learns the state of a connected member from that member's own home. So a Sync leaves the connected members out
 // of its roster if the receiver hears the same ones. Each Sync of a group has a digest of the members whom its sender
-// hears. Nodes of earlier releases send no digest, and therefore always get the whole roster.
+// hears. A home that sends no digest gets the whole roster.
 
 // present reports whether a member is connected, and its home has not said that the device is silent.
 func (p *peer) present(now Time) bool {

@@ -160,7 +160,7 @@ func Forward(view *home.View, places []facts.Recipient, presence invitation.Pres
 }
 
 // WithoutHome returns what to send for an envelope to a device that has no home on this node, or nil. The device may be
-// connected to another node. An abridged Sync is of no use there, and a node of an earlier release would misread it.
+// connected to another node. An abridged Sync is not forwarded, because only the leg that it was written for can read it.
 func WithoutHome(view *home.View, e *Envelope) *Envelope {
 	if e.Route != facts.Direct || e.Sync.abridged() {
 		return nil

@@ -188,7 +188,8 @@ func (p *peer) needsLookup(s *Step) bool {
 // reply sends the leg to the sender of an envelope, which need not be the home that has p's seat.
 func (l *leg) reply(s *Step, p *peer, e *Envelope) { s.send(l.syncTo(s, p, e.From, wholeRoster)) }
 
-// syncTo returns an envelope with the result of sync. It allocates both at once.
+// syncTo returns an envelope with the state of the leg for the home of another seat. A call of two ignores form. The
+// envelope and its Sync are one allocation.
 func (l *leg) syncTo(s *Step, p *peer, to facts.Address, form rosterForm) *Envelope {
 	both := &struct {
 		envelope Envelope
@@ -199,14 +200,7 @@ func (l *leg) syncTo(s *Step, p *peer, to facts.Address, form rosterForm) *Envel
 	return &both.envelope
 }
 
-// sync returns the state of the leg for the home of another seat.
-func (l *leg) sync(now Time, p *peer) *Sync {
-	m := new(Sync)
-	l.fillSync(m, now, p, wholeRoster)
-	return m
-}
-
-// fillSync is sync with a choice of the roster, which a call of two ignores.
+// fillSync writes the state of the leg into m.
 func (l *leg) fillSync(m *Sync, now Time, p *peer, form rosterForm) {
 	l.withholdsAck = false // each Sync has the acknowledgement
 	*m = Sync{

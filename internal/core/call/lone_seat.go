@@ -54,7 +54,7 @@ func (l *leg) askOwnDevices(s *Step) {
 	q.gap = min(max(2*q.gap, retryFirst), retryLast)
 	q.nextAt = s.Now.Add(q.gap)
 	own := facts.Address{Device: facts.Device{User: l.user()}}
-	s.send(lookup(s.View, Envelope{From: l.home.address(s), To: own, Sync: l.sync(s.Now, &nobody)}))
+	s.send(lookup(s.View, *l.syncTo(s, &nobody, own, wholeRoster)))
 }
 
 // ownQuestionAt returns when a joining leg calls askOwnDevices again; 0: never.

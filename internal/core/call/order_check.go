@@ -35,9 +35,9 @@ type StandingOrders struct {
 	Limits []StandingLimit
 }
 
-// SendOrders is the directory's part. It returns the envelope for a home that has set [facts.Register.WantsOrders], or
-// nil if there is nothing to send. self is the directory's node.
-func SendOrders(self facts.Member, to facts.Address, orders []Order, limits []StandingLimit) *Envelope {
+// OrdersEnvelope returns the directory's envelope for a home that has set [facts.Register.WantsOrders], or nil if there
+// is nothing to send. self is the directory's node.
+func OrdersEnvelope(self facts.Member, to facts.Address, orders []Order, limits []StandingLimit) *Envelope {
 	if len(orders) == 0 && len(limits) == 0 {
 		return nil
 	}

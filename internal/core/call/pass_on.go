@@ -9,8 +9,8 @@ import (
 // Some news reaches all members of a group from one source, such as a ring of the agent or a removal. If each member
 // passed it on to each other member, the Syncs would grow with the square of the seats. This file says who does so.
 
-// leastRenewal is by how much a renewal must extend the wait for a guest before the other homes are told. The agent
-// also renews a ring at each change of its state, which can be a few times within a moment.
+// leastRenewal is the smallest change of the wait for a guest that a home announces. The agent renews a ring at each
+// change of its state, which can happen several times within a second.
 const leastRenewal = time.Second
 
 // changedFor is like changed, but only some of the other homes need the change now.

@@ -64,10 +64,9 @@ func (l *leg) search(s *Step) {
 
 // contact sends the leg to all devices of a user. It makes no entry, because an entry would let that user join.
 func (l *leg) contact(s *Step, user invitation.User) {
-	m := l.sync(s.Now, &nobody)
-	m.WantReply = true
-	to := facts.Address{Device: facts.Device{User: user}}
-	s.send(lookup(s.View, Envelope{From: l.home.address(s), To: to, Sync: m}))
+	e := l.syncTo(s, &nobody, facts.Address{Device: facts.Device{User: user}}, wholeRoster)
+	e.Sync.WantReply = true
+	s.send(lookup(s.View, *e))
 }
 
 // isNewcomer reports whether a roster's entry has a seat for another user of which this leg does not know.

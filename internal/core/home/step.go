@@ -163,7 +163,7 @@ type ToHome struct {
 	// Unsent is set with Done if the device has only named the invitation, and has neither repeated its send nor reported
 	// an end. It may have fallen asleep right after its login, so it can bring the invitation again.
 	Unsent bool
-	// Conn is set with Unsent. It is the connection on which the device was told that the invitation is forgotten; 0: none.
+	// Conn is set with Unsent. It is the connection that has got the outcome "forgotten", or 0 if the device was away.
 	Conn     uint64
 	Accepted Acceptance
 	// Reason is set with Done. If a device of the callee reports the invitation later, that device gets this reason.

@@ -17,7 +17,7 @@ const searchInterval = time.Second
 // report it. The others repair lost messages.
 var sendDelays = []time.Duration{2 * time.Second, 12 * time.Second, time.Minute}
 
-// Directory is told when this node has learned of an order, because the user's devices may have connected first.
+// Directory applies the orders that reach this node, because the user's devices may have connected before the order.
 // homes.Host implements it.
 type Directory interface {
 	EnforceLogouts(user invitation.User)

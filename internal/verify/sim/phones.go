@@ -104,7 +104,7 @@ func (p *handset) connectTo(n *node) {
 	login.Busy = p.busyNow()
 	login.Groups = p.talker.knowsGroups()
 	var legs []*protocol.Leg
-	if login.Resume && conn%3 != 0 { // the other logins stand for older apps
+	if login.Resume && conn%3 != 0 { // legs in the login are optional, so some logins have none
 		legs = p.talker.loginLegs()
 	}
 	w.log("%s/%s connects to %s, connection %d", p.User, p.Device, n.name(), conn)

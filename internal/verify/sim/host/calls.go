@@ -62,7 +62,7 @@ func (n *Node) SendOrders(user invitation.User) {
 }
 
 func (n *Node) sendOrdersTo(to facts.Address) {
-	if e := call.SendOrders(n.View.Self, to, n.CallEnv.Orders(to.Device.User), nil); e != nil {
+	if e := call.OrdersEnvelope(n.View.Self, to, n.CallEnv.Orders(to.Device.User), nil); e != nil {
 		n.CallEnv.SendCall(e)
 	}
 }
