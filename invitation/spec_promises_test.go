@@ -65,9 +65,9 @@ var timers = []sentence{
 		script: "config remember=1; " + ringing +
 			"refuse bob c1; raw bob accept c1; send alice to bob as c2; refuse bob c2; raw bob accept c1; raw bob accept c2",
 		want: []string{
-			"0s bob < answer #2 accept ALREADY_END: c1 FAILURE 3 OUTCOME_FORGOTTEN verdict settled",
+			"0s bob < answer #2 accept ALREADY_END: c1 REFUSED settled",
 			"0s bob < answer #4 accept NOT_FOUND",
-			"0s bob < answer #5 accept ALREADY_END: c2 FAILURE 3 OUTCOME_FORGOTTEN verdict settled",
+			"0s bob < answer #5 accept ALREADY_END: c2 REFUSED settled",
 		},
 	},
 }
