@@ -215,7 +215,7 @@ func (l *leg) endAfter(s *Step, p *peer) {
 func (l *leg) endWithout(s *Step, p *peer) {
 	l.finale.alone = true
 	l.endCall(s, l.departure(p), endedHere)
-	l.finale.desertedAt = max(p.lastTrace(s.Now), 1)
+	l.finale.desertedAt = max(p.lastSeen(s.Now), 1)
 	for i := range l.peers { // another user may have left while the lost one was missing
 		if o := &l.peers[i]; o != p && o.answered() {
 			l.finale.desertedAt = max(l.finale.desertedAt, o.aliveAt(s.Now))

@@ -30,6 +30,9 @@ type peer struct {
 	nodeLostAt Time // its node has left the members
 	askedAt    Time // a question to its home is unanswered; see also excuseSilence
 
+	// missedAt is the last sign of a device that was missing in the ticket with which this leg has come; 0: it was not.
+	missedAt Time
+
 	heardAt Time // 0: its home has not been heard yet
 	// lapsedAt is the last sign of a home that has not been heard since, or 0. That is the last renewal of a lease which
 	// has become too old. Without a lease, it is when the question was due that has got no answer.
@@ -143,6 +146,15 @@ func (p *peer) lastTrace(now Time) Time {
 		return p.missingSince(now)
 	}
 	return p.aliveAt(now)
+}
+
+// lastSeen is like lastTrace, but also counts the time in which an earlier home of this leg has missed the device. This
+// leg's device has known of that absence, so its move to this home does not claim the wait as talk time.
+func (p *peer) lastSeen(now Time) Time {
+	if p.missedAt != 0 && !p.heard() {
+		return p.missedAt
+	}
+	return p.lastTrace(now)
 }
 
 // describe returns the seat, with the time that has passed since its home was last heard.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
+	"github.com/ringfleet/ringfleet/invitation"
 )
 
 func TestALegInTheLoginNeedsOneRegistration(t *testing.T) {
@@ -65,5 +66,37 @@ func TestTheWaitInTheQueueIsNotBilledAfterAHangUp(t *testing.T) {
 	c.wait(10 * time.Second)
 	if len(c.events) != 1 || c.events[0].End.Talk != alice.leg.Talk {
 		t.Errorf("the back end got %+v, want a call of %v", c.events, alice.leg.Talk)
+	}
+}
+
+// Bob's app dies with its node. Alice's app reports no media, and changes its node while it waits for him.
+func TestAMoveDoesNotClaimTheWaitForALostUser(t *testing.T) {
+	for _, kind := range []string{"a call of two", "a group"} {
+		t.Run(kind, func(t *testing.T) {
+			c := newCluster(t)
+			c.groups = kind == "a group"
+			alice, bob := c.online("alice", "phone", 0), c.online("bob", "phone", 1)
+			alice.leg.KeepsTicket = true
+			if c.groups {
+				alice.resumeGroup("alice", 0, bob)
+				bob.resumeGroup("alice", 0, alice)
+			} else {
+				bob.answer()
+				alice.answer()
+			}
+			c.wait(30 * time.Second)
+			c.kill(1)
+			c.wait(50 * time.Second)
+
+			alice.leg.Talk, alice.leg.Ticket = 80*time.Second, alice.view().Ticket
+			alice.connect(2, new(alice.leg))
+			c.wait(grace + time.Second)
+			alice.wantEnd(invitation.CallLost, invitation.Callee)
+			alice.acknowledge()
+			c.wait(5 * time.Second)
+			if len(c.events) != 1 || c.events[0].End.Talk != 30*time.Second || c.events[0].Unconfirmed != 0 {
+				t.Errorf("the back end got %+v, want 30 s and no unconfirmed time", c.events)
+			}
+		})
 	}
 }

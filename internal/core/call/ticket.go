@@ -106,6 +106,7 @@ func (l *leg) ticket(s *Step) string {
 	}
 	t.Identity, t.Roles.Other = l.identity, l.direction.Role(opposite(l.side)).Profile
 	t.Marks = l.log.EncodeMarks(l.stayKey(), l.peers[0].stayKey())
+	t.OtherAway = l.peers[0].missingSince(s.Now) != 0
 	t.Others = make([]ticket.Seat, len(l.peers))
 	for i := range l.peers {
 		p, o := &l.peers[i], &t.Others[i]
@@ -177,6 +178,7 @@ func (l *leg) redeem(s *Step, text string) {
 		}
 		from, with := standingOf(s, t, age)
 		l.enter(s, withDetails(t.Group, t.Talk), from, with)
+		l.noteMissedMembers(t)
 		l.redeemRings(s.Now, t.Rings, age)
 		l.noteUnheldRings(t)
 		return
@@ -187,8 +189,27 @@ func (l *leg) redeem(s *Step, text string) {
 		l.peers = append(l.peers, peerFromTicket(s.Now, &other, &t.Roles, elapsed))
 		l.recall(&ticket.Member{User: other.User, Rank: other.Rank, LegID: other.LegID, Held: other.Held})
 	}
+	if t.OtherAway {
+		l.peers[0].missedAt = l.beforeTicket(t, othersMissingFor(t))
+	}
 	l.recall(&ticket.Member{User: l.user(), Rank: o.Rank, LegID: o.LegID, Held: t.Talk})
 	l.log.MergeMarks(t.Marks, l.stayKey(), l.peers[0].stayKey())
+}
+
+// noteMissedMembers notes the members whom the home that has issued a ticket was missing.
+func (l *leg) noteMissedMembers(t *ticket.Ticket) {
+	for i := range t.Group.Members {
+		m := &t.Group.Members[i]
+		if p := l.member(m.User); p != nil && m.Away {
+			p.missedAt = l.beforeTicket(t, m.MissingFor())
+		}
+	}
+}
+
+// beforeTicket returns the moment that was some time before a ticket was issued. It uses the clock of this leg's seat,
+// because the wall clocks of two nodes may differ.
+func (l *leg) beforeTicket(t *ticket.Ticket, d time.Duration) Time {
+	return max(l.own.answeredAt.Add(t.Talk-d), 1)
 }
 
 // standingOf returns what the valid ticket of a group proves.

@@ -73,11 +73,11 @@ func sealRings(rings []Ring, key []byte, room int) string {
 
 // decrypted reads a text that consists of an IV and encrypted bytes. It returns nil if there is none, or if key is nil.
 func (r *reader) decrypted(key []byte) []byte {
-	if key == nil || len(r.rest) == 0 {
+	if len(r.rest) == 0 {
 		return nil
 	}
 	sealed := []byte(r.text())
-	if len(sealed) < aes.BlockSize {
+	if key == nil || len(sealed) < aes.BlockSize {
 		return nil
 	}
 	return crypt(key, sealed[:aes.BlockSize], sealed[aes.BlockSize:])

@@ -35,6 +35,7 @@ type Ticket struct {
 	MaxTalk      time.Duration
 	LimitVersion uint64
 	Others       []Seat   // the other seat of a call of two
+	OtherAway    bool     // with Others: the device of the other seat is missing
 	Marks        string   // with Others: when the media of the two seats has connected and stopped; "": it never has
 	Identity     Identity // of a call of two
 	// Unpaired is the other user of an accepted call, if that user's app keeps no leg. It replaces Others.
@@ -83,11 +84,17 @@ func (t *Ticket) appendTo(b, key []byte) []byte {
 		b = appendNumbers(b, uint64(o.LegID), o.Rank, milliseconds(o.Talk), milliseconds(o.Held), bit(o.Joinable),
 			bit(o.Video))
 	}
-	if t.Identity != (Identity{}) || t.Unpaired != "" {
+	if t.Identity != (Identity{}) || t.Unpaired != "" || t.OtherAway {
 		b = appendNumbers(appendTexts(b, t.Marks, t.Identity.ChannelID, string(t.Unpaired)), t.Identity.Serial)
 		b = appendTag(b, key, t.Identity.Tag)
 	} else if t.Marks != "" {
 		b = appendTexts(b, t.Marks)
+	}
+	if t.OtherAway {
+		if t.Identity.Tag == "" { // the place of the tag
+			b = appendTexts(b, "")
+		}
+		b = appendNumbers(b, bit(true))
 	}
 	if t.Group != nil {
 		b = t.appendGroup(b, key)
@@ -175,6 +182,7 @@ func parse(content, key []byte) *Ticket {
 	} else {
 		r.restOfPair(t)
 		t.Identity.Tag = r.tag(key)
+		t.OtherAway = len(r.rest) > 0 && r.number() != 0
 	}
 	if r.failed {
 		return nil

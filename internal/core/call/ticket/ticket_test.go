@@ -68,3 +68,19 @@ func TestIdentityOutlastsATicket(t *testing.T) {
 		}
 	}
 }
+
+func TestAnAbsenceOutlastsATicket(t *testing.T) {
+	for _, identity := range []ticket.Identity{{}, {Serial: 1}, {Tag: "trip"}} {
+		for _, away := range []bool{false, true} {
+			want := *content
+			want.Identity, want.OtherAway = identity, away
+			text := keys.Seal(holder, &want)
+			if got := keys.Open(holder, text); !reflect.DeepEqual(got, &want) {
+				t.Errorf("got %+v, want %+v", got, want)
+			}
+			if got := ticket.Unverified(text); got.OtherAway != away {
+				t.Errorf("without the key got %+v, want %+v", got, want)
+			}
+		}
+	}
+}
