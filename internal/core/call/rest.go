@@ -143,7 +143,8 @@ func (l *leg) noteRenewal(s *Step) {
 	}
 }
 
-// judgeAudit counts a finding if the other leg is gone, although its node has vouched for it after the question.
+// judgeAudit counts a finding if the other leg is gone, although its node has vouched for it after the question. A
+// shorter silence than the grace is no finding, because a question can be lost with a connection between the nodes.
 func (l *leg) judgeAudit(s *Step, holds bool) {
 	p := l.last()
 	vouched := holds && s.Leases.RenewedAt(p.node, l.rest.term) > p.askedAt
@@ -151,7 +152,7 @@ func (l *leg) judgeAudit(s *Step, holds bool) {
 	switch {
 	case !holds, p.askedAt == 0, l.group != nil:
 		l.rest.auditing = false
-	case answeredGone, vouched && s.reached(p.silentAt()):
+	case answeredGone, vouched && s.reached(p.askedAt.Add(s.Config.Grace)):
 		l.rest.auditing = false
 		s.Leases.CountFinding()
 	}

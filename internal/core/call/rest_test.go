@@ -154,6 +154,22 @@ func TestTheAuditFindsAForgottenRevocation(t *testing.T) {
 	}
 }
 
+// A connection between two nodes breaks and loses the question, but the next connection renews the lease in time.
+func TestALostQuestionIsNoFinding(t *testing.T) {
+	c := newCluster(t)
+	alice, bob := c.resting()
+	c.lose = func(*call.Envelope) bool { return true }
+	c.wait(8*time.Minute + ackWait + 20*time.Second)
+	if alice.sees(bob) {
+		t.Fatal("the audit's question was not lost")
+	}
+	c.lose = nil
+	c.wait(grace)
+	if !alice.sees(bob) || c.findings() != 0 {
+		t.Errorf("alice sees %+v, and the audit has %d findings, want none", alice.view().Peers, c.findings())
+	}
+}
+
 func TestALeaseLapsesWithItsLink(t *testing.T) {
 	c := newCluster(t)
 	alice, _ := c.resting()
