@@ -30,7 +30,7 @@ type peer struct {
 	nodeLostAt Time // its node has left the members
 	askedAt    Time // a question to its home is unanswered; see also excuseSilence
 
-	// missedAt is the last sign of a device that was missing in the ticket with which this leg has come; 0: it was not.
+	// missedAt is when the ticket of this leg was issued, if the seat's device was missing then. Otherwise it is 0.
 	missedAt Time
 
 	heardAt Time // 0: its home has not been heard yet

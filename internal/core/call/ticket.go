@@ -178,7 +178,7 @@ func (l *leg) redeem(s *Step, text string) {
 		}
 		from, with := standingOf(s, t, age)
 		l.enter(s, withDetails(t.Group, t.Talk), from, with)
-		l.noteMissedMembers(t)
+		l.noteMissed(t)
 		l.redeemRings(s.Now, t.Rings, age)
 		l.noteUnheldRings(t)
 		return
@@ -189,27 +189,20 @@ func (l *leg) redeem(s *Step, text string) {
 		l.peers = append(l.peers, peerFromTicket(s.Now, &other, &t.Roles, elapsed))
 		l.recall(&ticket.Member{User: other.User, Rank: other.Rank, LegID: other.LegID, Held: other.Held})
 	}
-	if t.OtherAway {
-		l.peers[0].missedAt = l.beforeTicket(t, othersMissingFor(t))
-	}
+	l.noteMissed(t)
 	l.recall(&ticket.Member{User: l.user(), Rank: o.Rank, LegID: o.LegID, Held: t.Talk})
 	l.log.MergeMarks(t.Marks, l.stayKey(), l.peers[0].stayKey())
 }
 
-// noteMissedMembers notes the members whom the home that has issued a ticket was missing.
-func (l *leg) noteMissedMembers(t *ticket.Ticket) {
-	for i := range t.Group.Members {
-		m := &t.Group.Members[i]
-		if p := l.member(m.User); p != nil && m.Away {
-			p.missedAt = l.beforeTicket(t, m.MissingFor())
+// noteMissed notes the other users who were missing when a ticket was issued. It takes that moment from the clock of
+// this leg's seat, because the wall clocks of two nodes may differ. The last sign of a missing device would be too
+// early, because that device may have talked on while its node was stuck.
+func (l *leg) noteMissed(t *ticket.Ticket) {
+	for i := range l.peers {
+		if p := &l.peers[i]; t.Misses(p.user) {
+			p.missedAt = max(l.own.answeredAt.Add(t.Talk), 1)
 		}
 	}
-}
-
-// beforeTicket returns the moment that was some time before a ticket was issued. It uses the clock of this leg's seat,
-// because the wall clocks of two nodes may differ.
-func (l *leg) beforeTicket(t *ticket.Ticket, d time.Duration) Time {
-	return max(l.own.answeredAt.Add(t.Talk-d), 1)
 }
 
 // standingOf returns what the valid ticket of a group proves.

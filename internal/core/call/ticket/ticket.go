@@ -46,6 +46,15 @@ type Ticket struct {
 	Roles    Roles
 }
 
+// Misses reports whether the device of another user was missing when the ticket was issued.
+func (t *Ticket) Misses(user invitation.User) bool {
+	if t.Group == nil {
+		return t.OtherAway
+	}
+	m := t.Group.Find(user)
+	return m != nil && m.Away
+}
+
 // Identity has the fields of a call of two that its events must not take from a device.
 type Identity struct {
 	Serial    uint64 // see [Charter]
