@@ -215,12 +215,19 @@ func (l *leg) endAfter(s *Step, p *peer) {
 func (l *leg) endWithout(s *Step, p *peer) {
 	l.finale.alone = true
 	l.endCall(s, l.departure(p), endedHere)
-	l.finale.desertedAt = max(p.lastSeen(s.Now), 1)
-	for i := range l.peers { // another user may have left while the lost one was missing
-		if o := &l.peers[i]; o != p && o.answered() {
-			l.finale.desertedAt = max(l.finale.desertedAt, o.aliveAt(s.Now))
+	l.finale.desertedAt = l.aloneSince(s.Now, p, p.lastTrace(s.Now))
+}
+
+// aloneSince returns since when this leg's user has been alone, if the last other user has been missing since a moment.
+// A further user may have left while that user was missing.
+func (l *leg) aloneSince(now Time, last *peer, missing Time) Time {
+	at := max(missing, 1)
+	for i := range l.peers {
+		if o := &l.peers[i]; o != last && o.answered() {
+			at = max(at, o.aliveAt(now))
 		}
 	}
+	return at
 }
 
 // departure returns how another user has left.

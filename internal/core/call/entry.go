@@ -35,14 +35,14 @@ func (l *leg) reportGroup(s *Step, r *protocol.Leg) {
 	if r.Group != nil {
 		l.link.openName = r.Group.Name
 	}
+	l.noteHostsInvitation(s)
 	wantsSeat := r.Answered || l.stage == joining
 	if l.may(standing.Describe) || r.Group == nil || !g.ID.IsZero() || !wantsSeat {
 		return
 	}
 	if r.Group.ID.IsZero() {
 		if l.mayBeginOpenCall(s) {
-			l.enter(s, l.home.openCall(r.Group.Name, r.Video, r.ChannelID), standing.Founder, standing.Admitted)
-			l.trust.proof = matched
+			l.beginOpenCall(s, r)
 		}
 		return
 	}
@@ -53,6 +53,29 @@ func (l *leg) reportGroup(s *Step, r *protocol.Leg) {
 	if len(r.Group.Users) == 0 && r.Answered { // an earlier home has shown a roster before it has found any member
 		l.ask(s.Now, r.Peer)
 	}
+}
+
+// noteHostsInvitation gives the host of an open call its role, as soon as the home has the leg's invitation. After a
+// change of nodes that can be later than the leg.
+func (l *leg) noteHostsInvitation(s *Step) {
+	isHost := l.link.openName != "" && l.side == invitation.Caller
+	if isHost && !l.may(standing.Describe) && s.Home.Has(l.id) {
+		l.trust.hasInvitation = true
+		l.takeDirection(s, s.Home.DirectionOf(l.id, l.side))
+	}
+}
+
+// beginOpenCall seats the host after the first answer. If that answer has come to an earlier home, only the callee knows
+// which name may-invite has given to the host. The leg then asks that callee for its seat; see meetsOwnGuest.
+func (l *leg) beginOpenCall(s *Step, r *protocol.Leg) {
+	known := l.home.openCall(r.Group.Name, r.Video, r.ChannelID)
+	if s.Config.Restricted && !l.trust.hasInvitation {
+		l.group.ID = known.ID
+		l.ask(s.Now, r.Peer)
+		return
+	}
+	l.enter(s, known, standing.Founder, standing.Admitted)
+	l.trust.proof = matched
 }
 
 // mayBeginOpenCall reports whether the leg is young enough to begin an open call without a ticket.
@@ -165,6 +188,7 @@ func (l *leg) enterByInvitation(s *Step) {
 	known = withDetails(known, known.Members[0].Held)
 	l.enter(s, known, standing.Invitation, standing.Admitted)
 	l.guessStart(known)
+	l.noteAliasOf(terms.Caller, terms.Direction.Role(invitation.Caller).Profile)
 
 	g.inviter, g.invitation = terms.Caller, markOf(l.id, known, l.user())
 	g.coverAll(l.user(), terms.Adds.Roster)

@@ -185,6 +185,7 @@ func (l *leg) receiveAnswer(s *Step, e *Envelope) {
 	case mine == nil:
 	case l.meetsOwnGuest(s, mine, in):
 		l.trust.proof = max(l.trust.proof, matched)
+		l.takeRoleFrom(s, mine, in)
 		l.enter(s, withDetails(&in.Group.Group, in.Own.Talk), standing.Founder, standing.Admitted)
 		l.receiveState(s, e)
 	case l.stage != joining:

@@ -119,7 +119,7 @@ func (l *leg) observation(now Time) record.Observation {
 		o.LastSign = own.clock(l.link.signAt)
 		o.Open = l.stage == talking && l.link.awayAt == 0 && !l.link.silent(now)
 	}
-	aloneAt := l.finale.desertedAt
+	aloneAt := l.desertedAt(now)
 	if p := l.last(); p != &nobody && !p.answered() {
 		o.Unpaired = true
 		if p.certainty == seen && aloneAt == 0 {
@@ -136,6 +136,17 @@ func (l *leg) observation(now Time) record.Observation {
 		}
 	}
 	return o
+}
+
+// desertedAt is [finale.desertedAt] for the log. If the last other user was already missing in this leg's ticket, the
+// wait has begun at the earlier home. Otherwise each move during that wait would claim it as talk time. That user may
+// have come back after the ticket was issued, so the ticket no longer counts once that user's home has been heard.
+func (l *leg) desertedAt(now Time) Time {
+	p := l.last()
+	if l.finale.desertedAt == 0 || p.missedAt == 0 || p.heard() {
+		return l.finale.desertedAt
+	}
+	return l.aloneSince(now, p, p.missedAt)
 }
 
 func (f *finale) cause() record.Cause {

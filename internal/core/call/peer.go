@@ -148,15 +148,6 @@ func (p *peer) lastTrace(now Time) Time {
 	return p.aliveAt(now)
 }
 
-// lastSeen is like lastTrace, but also counts the time in which an earlier home of this leg has missed the device. This
-// leg's device has known of that absence, so its move to this home does not claim the wait as talk time.
-func (p *peer) lastSeen(now Time) Time {
-	if p.missedAt != 0 && !p.heard() {
-		return p.missedAt
-	}
-	return p.lastTrace(now)
-}
-
 // describe returns the seat, with the time that has passed since its home was last heard.
 func (p *peer) describe(now Time) Seat {
 	t := p.seat.describe(now)

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/core/facts"
-	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/internal/core/protocol"
 )
 
 func TestALegInTheLoginNeedsOneRegistration(t *testing.T) {
@@ -69,14 +69,16 @@ func TestTheWaitInTheQueueIsNotBilledAfterAHangUp(t *testing.T) {
 	}
 }
 
-// Bob's app dies with its node. Alice's app reports no media, and changes its node while it waits for him.
-func TestAMoveDoesNotClaimTheWaitForALostUser(t *testing.T) {
+// talkingWithTickets plays a test for a call of two and for a group. Alice and bob have talked for 30 s, and their apps
+// report no media.
+func talkingWithTickets(t *testing.T, test func(c *cluster, alice, bob *device)) {
+	t.Helper()
 	for _, kind := range []string{"a call of two", "a group"} {
 		t.Run(kind, func(t *testing.T) {
 			c := newCluster(t)
 			c.groups = kind == "a group"
 			alice, bob := c.online("alice", "phone", 0), c.online("bob", "phone", 1)
-			alice.leg.KeepsTicket = true
+			alice.leg.KeepsTicket, bob.leg.KeepsTicket = true, true
 			if c.groups {
 				alice.resumeGroup("alice", 0, bob)
 				bob.resumeGroup("alice", 0, alice)
@@ -85,18 +87,56 @@ func TestAMoveDoesNotClaimTheWaitForALostUser(t *testing.T) {
 				alice.answer()
 			}
 			c.wait(30 * time.Second)
-			c.kill(1)
-			c.wait(50 * time.Second)
-
-			alice.leg.Talk, alice.leg.Ticket = 80*time.Second, alice.view().Ticket
-			alice.connect(2, new(alice.leg))
-			c.wait(grace + time.Second)
-			alice.wantEnd(invitation.CallLost, invitation.Callee)
-			alice.acknowledge()
-			c.wait(5 * time.Second)
-			if len(c.events) != 1 || c.events[0].End.Talk != 30*time.Second || c.events[0].Unconfirmed != 0 {
-				t.Errorf("the back end got %+v, want 30 s and no unconfirmed time", c.events)
-			}
+			test(c, alice, bob)
 		})
 	}
+}
+
+// returnTo logs in on a node with the leg, its last ticket and its talk time.
+func (d *device) returnTo(node int, talk time.Duration) {
+	d.leg.Talk, d.leg.Ticket = talk, d.view().Ticket
+	d.connect(node, new(d.leg))
+}
+
+// giveUpOther waits until the device's home has given up the other device.
+func (d *device) giveUpOther() {
+	d.cluster.wait(grace + time.Second)
+	d.wantEnd(lost, callee)
+	d.acknowledge()
+	d.cluster.wait(5 * time.Second)
+}
+
+func TestAMoveDoesNotClaimTheWaitForALostUser(t *testing.T) {
+	talkingWithTickets(t, func(c *cluster, alice, _ *device) {
+		c.kill(1)
+		c.wait(50 * time.Second)
+		alice.returnTo(2, 80*time.Second)
+		alice.giveUpOther()
+		if len(c.events) != 1 || c.events[0].End.Talk != 30*time.Second || c.events[0].Unconfirmed != 0 {
+			c.t.Errorf("the back end got %+v, want 30 s and no unconfirmed time", c.events)
+		}
+	})
+}
+
+// Alice's last ticket is from a short absence of bob, because she loses her node just before he is back.
+func TestAUserWhoWasMissingInATicketCanProveALongerTalk(t *testing.T) {
+	talkingWithTickets(t, func(c *cluster, alice, bob *device) {
+		bob.disconnect()
+		c.wait(2 * time.Second)
+		c.kill(0)
+		c.wait(time.Second)
+		bob.returnTo(1, 33*time.Second)
+		c.wait(45 * time.Second)
+		c.kill(1)
+		c.wait(2 * time.Second)
+		alice.returnTo(2, 80*time.Second)
+		alice.giveUpOther()
+
+		bob.leg.End = &protocol.CallEnd{Reason: hungUp, By: callee}
+		bob.returnTo(2, 78*time.Second)
+		c.wait(time.Minute)
+		if last := c.events[len(c.events)-1]; last.End.Talk != 78*time.Second {
+			c.t.Errorf("the back end got %+v, want 78 s in the end", c.events)
+		}
+	})
 }

@@ -109,6 +109,16 @@ func (d *Details) alias() invitation.Profile {
 	return d.Profile
 }
 
+// noteAliasOf keeps the alias with which another member has rung. That member's next home may have to learn it from here.
+func (l *leg) noteAliasOf(user invitation.User, alias invitation.Profile) {
+	p := l.member(user)
+	if p == nil || p.Details == nil || alias == (invitation.Profile{}) {
+		return
+	}
+	p.Details = new(*p.Details)
+	p.Details.Profile, p.Details.Named = alias, true
+}
+
 // demandsRelay reports whether the call that a Sync describes must use the relay.
 func (m *Sync) demandsRelay() bool {
 	if m.Group != nil && m.Group.RelayOnly {

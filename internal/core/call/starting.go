@@ -25,6 +25,7 @@ func (h *Home) noteAccept(s *Step, w *invitation.Word) {
 	}
 	if l := h.find(w.ID); l != nil && s.Home.Has(w.ID) {
 		l.link.acceptedAt = cmp.Or(l.link.acceptedAt, s.Now)
+		l.noteHostsInvitation(s)
 	}
 }
 

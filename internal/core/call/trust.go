@@ -43,7 +43,7 @@ type trust struct {
 	backing    protocol.Backing // see unpaired.go
 	paid       bool
 
-	hasInvitation bool // see noteInvitation
+	hasInvitation bool // see noteInvitation and noteHostsInvitation
 	tagAskedAgain bool // see tag.go
 	withAPI       bool // the other side of the accept is the API
 	cameLate      bool // the invitation was accepted before the home had it together with this leg

@@ -68,11 +68,15 @@ func (l *leg) recoverSeat(s *Step, mine *ticket.Member, e *Envelope) {
 		}
 		return
 	}
+	hasNoTicket := l.group.unproven == nil
 	l.takeRoleFrom(s, mine, e.Sync)
 	l.resume(mine)
 	l.trust.proof = matched
 	l.enter(s, withDetails(&e.Sync.Group.Group, e.Sync.Own.Talk), standing.Members, standing.Known)
 	l.learnFromExpired(s)
+	if hasNoTicket && l.group.Open() && l.isCaller() && l.mayBeginOpenCall(s) {
+		l.emitJoin(s) // the host's earlier home has issued no ticket, so it may not have reported the stay either
+	}
 	l.receiveState(s, e)
 }
 

@@ -75,6 +75,7 @@ func vacatedLeg(s *Step, h *Home, e *Envelope) *leg {
 		l.link.peer = ""
 	}
 	l.sighting.epoch = h.session.Number
+	l.takeRoleFrom(s, in.entryOf(self.User), in)
 	l.inherit(s, e)
 	l.fire(onSeated)
 	l.vacate(s.Now, cmp.Or(in.Yours.Vacated, invitation.CallLost))

@@ -3,6 +3,8 @@ package stories_test
 import (
 	"fmt"
 	"testing"
+
+	"github.com/ringfleet/ringfleet/internal/verify/stories"
 )
 
 func TestAUserKeepsTheAliasAndTheRelay(t *testing.T) {
@@ -86,4 +88,49 @@ func TestAReplayedTicketOfAGroupKeepsTheTag(t *testing.T) {
 		47s ben hangs-up
 		99s ben replays ann
 	`)
+}
+
+// The restart moves ben's device to another node, and his app then starts on its first node again.
+func TestAVacantSeatKeepsItsAlias(t *testing.T) {
+	t.Parallel()
+	script(t, `
+		nodes=3 relay=true aliases=both
+		 0s cat dials ann
+		 1s ann answers cat
+		 5s b restarts
+		20s ann adds ben
+		21s ben answers ann
+		30s ben crashes
+		35s ben starts
+		40s ben joins
+	`)
+}
+
+// The host's next node also has to send the member_joined that the first node may have held back.
+func TestAHostWhoLosesItsNodeAtTheFirstAnswerKeepsItsAlias(t *testing.T) {
+	t.Parallel()
+	const story = `
+		nodes=%d latency=20ms relay=true aliases=both
+		 0s ann opens ben cat
+		 1s a %s %d
+		 1s ben answers ann
+		 3s a recovers
+		20s cat answers ann
+	`
+	for _, frames := range sweep([]int{1, 2, 3, 4, 5, 6, 7, 8, 9}, 1, 5, 8) {
+		for _, fault := range []string{"dies-after", "restarts-after"} {
+			t.Run(fmt.Sprint(fault, " ", frames), func(t *testing.T) {
+				t.Parallel()
+				script(t, fmt.Sprintf(story, 3, fault, frames))
+			})
+		}
+		// No node and no ticket has the picture of the alias then.
+		t.Run(fmt.Sprint("the only node dies after ", frames), func(t *testing.T) {
+			t.Parallel()
+			c := stories.Play(t, parse(t, fmt.Sprintf(story, 1, "dies-after", frames)), *trace)
+			if len(c.Legs) != 3 || len(c.Disclosures) > 0 {
+				t.Errorf("the call has %d legs, and has disclosed %q", len(c.Legs), c.Disclosures)
+			}
+		})
+	}
 }
