@@ -42,7 +42,9 @@ func (l *leg) reportGroup(s *Step, r *protocol.Leg) {
 	}
 	if r.Group.ID.IsZero() {
 		if l.mayBeginOpenCall(s) {
-			l.beginOpenCall(s, r)
+			l.trust.awaitsRole = s.Config.Restricted && !l.trust.hasInvitation
+			l.enter(s, l.home.openCall(r.Group.Name, r.Video, r.ChannelID), standing.Founder, standing.Admitted)
+			l.trust.proof = matched
 		}
 		return
 	}
@@ -63,19 +65,6 @@ func (l *leg) noteHostsInvitation(s *Step) {
 		l.trust.hasInvitation = true
 		l.takeDirection(s, s.Home.DirectionOf(l.id, l.side))
 	}
-}
-
-// beginOpenCall seats the host after the first answer. If that answer has come to an earlier home, only the callee knows
-// which name may-invite has given to the host. The leg then asks that callee for its seat; see meetsOwnGuest.
-func (l *leg) beginOpenCall(s *Step, r *protocol.Leg) {
-	known := l.home.openCall(r.Group.Name, r.Video, r.ChannelID)
-	if s.Config.Restricted && !l.trust.hasInvitation {
-		l.group.ID = known.ID
-		l.ask(s.Now, r.Peer)
-		return
-	}
-	l.enter(s, known, standing.Founder, standing.Admitted)
-	l.trust.proof = matched
 }
 
 // mayBeginOpenCall reports whether the leg is young enough to begin an open call without a ticket.

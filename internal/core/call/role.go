@@ -91,7 +91,26 @@ func (l *leg) takeTicketRoles(s *Step, t *ticket.Ticket) {
 }
 
 // profile returns the name and the picture that the other users of the call see.
-func (l *leg) profile(s *Step) invitation.Profile { return cmp.Or(l.role().Profile, s.Home.Profile()) }
+func (l *leg) profile(s *Step) invitation.Profile {
+	if l.trust.awaitsRole {
+		return l.role().Profile
+	}
+	return cmp.Or(l.role().Profile, s.Home.Profile())
+}
+
+// learnHostsRole applies the first Sync of a member to a host whose first answer has come to an earlier home. Only the
+// members know whether may-invite has given that host an alias, so its leg shows no profile until then.
+func (l *leg) learnHostsRole(s *Step, in *Sync) {
+	if !l.trust.awaitsRole || in.Group == nil {
+		return
+	}
+	if mine := in.entryOf(l.user()); mine != nil {
+		l.trust.awaitsRole = false
+		l.takeRoleFrom(s, mine, in)
+		l.adoptDetails(s)
+		l.changed()
+	}
+}
 
 // adoptDetails puts the leg's role, and what the device's login says, into the details of its seat.
 func (l *leg) adoptDetails(s *Step) {

@@ -61,6 +61,7 @@ func (l *leg) receiveState(s *Step, e *Envelope) bool {
 	var p *peer
 	switch {
 	case l.group != nil:
+		l.learnHostsRole(s, e.Sync)
 		p = l.senderInRoster(s, e)
 	case l.forOtherDevice(e):
 		return false

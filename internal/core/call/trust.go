@@ -49,6 +49,7 @@ type trust struct {
 	cameLate      bool // the invitation was accepted before the home had it together with this leg
 
 	directionAskedAgain bool // see learnDirection
+	awaitsRole          bool // see learnHostsRole
 }
 
 // permission says whether the caller may invite the callee. A higher value replaces a lower one.
