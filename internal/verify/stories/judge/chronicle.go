@@ -32,7 +32,6 @@ const (
 	ringTime       = 60 * time.Second // from the first ring until the invitation expires
 	slowTime       = 10 * time.Second // for which a node still counts as slow
 	briefTime      = 3 * time.Second  // until a ring shows a change of its call, or stops after the call's end
-	requestTime    = 30 * time.Second // for which an SDK repeats a send that is answered with UNAVAILABLE
 	settleTime     = 5 * time.Second  // for which a home frees no seat after its device has connected
 	hookTimeout    = 5 * time.Second  // for which a node waits for may-invite
 	hangUpWait     = time.Second      // for which an app waits for a node's view of its own hang-up

@@ -97,6 +97,9 @@ func (t *trial) compareLeg(pair *Chronicle, l *Leg) {
 	a, b := records[0], twinRecords[0]
 	if !a.Estimated && !b.Estimated {
 		bound = atOnce
+		if l.End.NoMedia { // each run begins that wait with a Sync of its own, and the two ends were compared above
+			bound += (l.Ended - twin.Ended).Abs()
+		}
 	}
 	t.expect(s, near(a.Talk, b.Talk), "%s's history has %v without the add, and %v after it", l.user(), a.Talk, b.Talk)
 }

@@ -35,23 +35,11 @@ func (t *trial) checkReplay(r *Ring) {
 	t.expect(s, r.Rang == Never, "%s: an old ticket rings for a call that has been over since %v", s.call, round(over))
 }
 
-// checkUndecided checks that nobody rings without may-invite's consent, and that a new call fails for its caller.
+// checkUndecided checks that nobody rings without may-invite's consent. Such a call need not fail for its caller,
+// because the Go SDK repeats a send for as long as the app asks it to.
 func (t *trial) checkUndecided(r *Ring) {
 	s := aboutRing(Busy, r)
 	t.expect(s, r.Rang == Never, "%s: it rings although may-invite has not answered", s.call)
-	if r.Call != "" {
-		return // the Go SDK repeats an add for as long as the app asks it to
-	}
-	tries := Span{r.At, r.At + requestTime + atOnce}
-	why := cmp.Or(
-		when(t.troubles().touches(tries), nodeFault),
-		when(t.workingApp(r.Caller, tries) == nil, callerAway),
-	)
-	if why != "" {
-		t.leaveOpen(s, why)
-		return
-	}
-	t.expect(s, r.Over <= tries.To, "%s: it has no result by %v", s.call, round(tries.To))
 }
 
 // checkRate checks that only a user who has begun too many calls is refused for that.
