@@ -46,7 +46,8 @@ var actorDescs = struct {
 	leaseLapses: prometheus.NewDesc("ringfleet_lease_lapses_total",
 		"How often a member has stopped vouching for its calls, so that each of them had to be checked.", nil, nil),
 	auditFindings: prometheus.NewDesc("ringfleet_lease_audit_findings_total",
-		"Calls whose other side did not answer the audit, although its node had vouched for it. This should stay 0.",
+		"Calls whose other side did not answer the audit within the call grace, although its node had vouched for it. "+
+			"This should stay 0.",
 		nil, nil),
 }
 
