@@ -54,16 +54,17 @@ func (l *leg) learnOwnEnd(s *Step, m *ticket.Member, in *Sync) {
 	if !l.may(standing.Bill) || l.stage == vacant {
 		g.ledger.learnEvent(m) // an earlier home of the device may have reported the end
 	}
-	end := l.ownEndIn(in)
+	end := l.ownEndIn(in, m)
 	if end.By != 0 && !l.may(standing.Report) { // the device has hung up right after its answer
 		l.prove(s, standing.Confirmed)
 	}
 	l.endCall(s, end, endedHere)
 }
 
-// ownEndIn returns how this leg's stay has ended according to a Sync, with the sides as this leg sees them.
-func (l *leg) ownEndIn(in *Sync) protocol.CallEnd {
-	end := *cmp.Or(in.Group.YourEnd, &protocol.CallEnd{Reason: invitation.CallHungUp})
+// ownEndIn returns how this leg's stay has ended according to a Sync, with the sides as this leg sees them. mine is
+// the entry of this leg's user in its roster. Some Syncs have the end only in that entry.
+func (l *leg) ownEndIn(in *Sync, mine *ticket.Member) protocol.CallEnd {
+	end := *cmp.Or(in.Group.YourEnd, mine.End, &protocol.CallEnd{Reason: invitation.CallHungUp})
 	switch {
 	case end.By == 0:
 	case end.By == in.Side && in.Group.Detailed: // the sides are converted only in a roster with details

@@ -1,6 +1,10 @@
 package stories_test
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/ringfleet/ringfleet/internal/verify/stories/judge"
+)
 
 func TestALimitForAbsentPhonesOutlastsARollingRestart(t *testing.T) {
 	t.Parallel()
@@ -146,4 +150,27 @@ func TestAnAppShowsItsTalkTimeIfAnOrderEndsTheCallOnItsReturn(t *testing.T) {
 		 33s a restarts
 		121s ben reconnects
 	`).wantEnds("ben", "HUNG_UP by server after 120 s")
+}
+
+// Ben's app returns together with ann's, and his home learns of the order from the roster of her home.
+func TestALogoutByTheBackEndKeepsItsReasonAfterARestart(t *testing.T) {
+	t.Parallel()
+	scriptOfTwo(t, `
+		nodes=1 latency=20ms devices=multi
+		  0s a is-off -15s
+		  0s ben dials ann
+		  3s ann answers ben
+		 88s ben disconnects
+		 88s ann disconnects
+		 92s backend logs-out ben
+		 96s a restarts
+		130s ben reconnects
+		130s ann reconnects
+	`, func(p played) {
+		for _, l := range p.Legs {
+			if l.End.Reason != judge.LoggedOut {
+				p.t.Errorf("an app has the end %+v", l.End)
+			}
+		}
+	})
 }
