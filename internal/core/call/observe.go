@@ -138,9 +138,9 @@ func (l *leg) observation(now Time) record.Observation {
 	return o
 }
 
-// desertedAt is [finale.desertedAt] for the log. If the last other user was already missing in this leg's ticket, the
-// wait has begun at the earlier home. Otherwise each move during that wait would claim it as talk time. That user may
-// have come back after the ticket was issued, so the ticket no longer counts once that user's home has been heard.
+// desertedAt is [finale.desertedAt] for the log. If the last other user was missing in this leg's ticket, the wait
+// counts from that ticket, so that a move does not turn it into unconfirmed talk time. That user may have come back
+// after the ticket was issued, so the ticket no longer counts once that user's home has been heard.
 func (l *leg) desertedAt(now Time) Time {
 	p := l.last()
 	if l.finale.desertedAt == 0 || p.missedAt == 0 || p.heard() {

@@ -62,7 +62,7 @@ func (l *leg) learnOwnEnd(s *Step, m *ticket.Member, in *Sync) {
 }
 
 // ownEndIn returns how this leg's stay has ended according to a Sync, with the sides as this leg sees them. mine is
-// the entry of this leg's user in its roster. Some Syncs have the end only in that entry.
+// the entry of this leg's user in its roster. A search is not written for one seat, so only that entry has the end.
 func (l *leg) ownEndIn(in *Sync, mine *ticket.Member) protocol.CallEnd {
 	end := *cmp.Or(in.Group.YourEnd, mine.End, &protocol.CallEnd{Reason: invitation.CallHungUp})
 	switch {

@@ -124,7 +124,7 @@ func TestAHostWhoLosesItsNodeAtTheFirstAnswerKeepsItsAlias(t *testing.T) {
 				script(t, fmt.Sprintf(story, 3, fault, frames))
 			})
 		}
-		// No node and no ticket has the picture of the alias then.
+		// The judge would miss the alias's picture, which ben's app gets only after the outage.
 		t.Run(fmt.Sprint("the only node dies after ", frames), func(t *testing.T) {
 			t.Parallel()
 			c := stories.Play(t, parse(t, fmt.Sprintf(story, 1, "dies-after", frames)), *trace)
